@@ -1,14 +1,15 @@
 public import Base
 internal import COpenSSL
 
-/// Who a certificate speaks for, as Kubernetes and etcd read it: user is the CN, groups are the O.
+/// The identity in a certificate, as Kubernetes and etcd read it: the user is the CN, and the
+/// groups are the O values.
 public struct CertificateIdentity: Hashable, Sendable {
   public let commonName: String
-  /// In the certificate's order.
+  /// The O values, in the certificate's order.
   public var organizations: [String]
   /// The SHA-256 of a TLS peer's certificate, in hexadecimal digits; otherwise empty.
   public internal(set) var fingerprint = ""
-  /// When a TLS peer's certificate ends; otherwise nil.
+  /// The expiry time of a TLS peer's certificate; otherwise nil.
   public internal(set) var notAfter: WallTime?
 
   public init(commonName: String, organizations: [String]) {
@@ -30,7 +31,7 @@ public struct CertificateIdentity: Hashable, Sendable {
     unsafe EVP_PKEY_free(pointer)
   }
 
-  /// On the curve P-256: a handshake costs less than with RSA and all clients know it.
+  /// Generates a P-256 key. Its handshakes are cheaper than with RSA, and all clients support it.
   public static func generate() throws(CryptoError) -> PrivateKey {
     guard let pointer = unsafe copenssl_make_p256_key() else {
       throw .library(reason: popOpenSSLError())
@@ -38,7 +39,7 @@ public struct CertificateIdentity: Hashable, Sendable {
     return unsafe PrivateKey(owning: pointer)
   }
 
-  /// Reads an unencrypted key. `path` is the file that it is from, for errors.
+  /// Parses an unencrypted key. `path` is the source file, for error messages.
   public convenience init(pem: Bytes, path: String = "") throws(CryptoError) {
     let memory = try MemoryBIO(pem)
     var isEncrypted: Int32 = 0
@@ -51,7 +52,7 @@ public struct CertificateIdentity: Hashable, Sendable {
     unsafe self.init(owning: pointer)
   }
 
-  /// PKCS #8, unencrypted.
+  /// Returns the key as unencrypted PKCS #8.
   public func pem() throws(CryptoError) -> Bytes {
     let memory = try MemoryBIO()
     let written = unsafe PEM_write_bio_PKCS8PrivateKey(
@@ -116,7 +117,8 @@ public struct CertificateIdentity: Hashable, Sendable {
     WallTime(milliseconds: unsafe copenssl_seconds(X509_get0_notAfter(pointer)) * 1000)
   }
 
-  /// Nil where the subject has no CN, or text with a zero byte, which is only there to deceive.
+  /// The subject's identity. Nil if it has no CN, or if a value contains a NUL byte, which only
+  /// serves spoofing.
   public var identity: CertificateIdentity? {
     guard let commonName = values(NID_commonName)?.last,
       let organizations = values(NID_organizationName)
@@ -151,14 +153,14 @@ public struct CertificateIdentity: Hashable, Sendable {
     let count = unsafe ASN1_STRING_to_UTF8(&utf8, string)
     guard count >= 0, let start = unsafe utf8 else { return nil }
     defer { unsafe copenssl_free(start) }
-    // Safety: OpenSSL answers how many bytes it allocated.
+    // Safety: OpenSSL returns the number of bytes that it allocated.
     let bytes = unsafe Array(UnsafeBufferPointer(start: start, count: Int(count)))
     guard !bytes.contains(0) else { return nil }
     return String(validating: bytes, as: UTF8.self)
   }
 }
 
-/// OpenSSL's growing buffer.
+/// An OpenSSL in-memory BIO, which grows as needed.
 @safe final class MemoryBIO {
   // Safety: freed once, in deinit.
   let pointer: OpaquePointer
@@ -187,7 +189,7 @@ public struct CertificateIdentity: Hashable, Sendable {
     var start: UnsafePointer<CChar>?
     let count = unsafe copenssl_memory(pointer, &start)
     guard count > 0, let start = unsafe start else { return Bytes() }
-    // Safety: OpenSSL answers how many bytes lie there; they are copied at once.
+    // Safety: OpenSSL returns the number of bytes in the buffer; they are copied immediately.
     return unsafe Bytes(Array(UnsafeRawBufferPointer(start: start, count: count)))
   }
 }

@@ -2,7 +2,7 @@ public import Base
 internal import COpenSSL
 
 extension CertificateAuthority {
-  /// All that a certificate for somebody else's key says.
+  /// The contents of a certificate that is issued for a requester's key.
   public struct IssueOptions: Sendable {
     /// Each type is an object identifier, such as `2.5.4.3`.
     public var subject: [(type: String, text: String)] = []
@@ -10,7 +10,7 @@ extension CertificateAuthority {
     public var alternativeNames = Bytes()
     public var keyUsages: [KeyUsage] = []
     public let usage: CertificateProfile.Usage
-    /// It is cut short where the authority's own certificate ends earlier.
+    /// The validity period. It is truncated if the CA's own certificate expires earlier.
     public let validity: ClosedRange<WallTime>
 
     public init(usage: CertificateProfile.Usage, validity: ClosedRange<WallTime>) {
@@ -21,10 +21,11 @@ extension CertificateAuthority {
 
   public enum KeyUsage: String, Sendable { case digitalSignature, keyEncipherment }
 
-  /// Tells whether the key belongs to the certificate, and the certificate may sign others.
+  /// Whether the key matches the certificate, and the certificate may sign others.
   public var canSign: Bool {
     defer { ERR_clear_error() }
-    // Safety: every call in this file borrows its pointers; what it makes is freed or given away.
+    // Safety: every call in this file borrows its pointers; whatever it allocates is freed or
+    // transferred to an owner.
     return unsafe X509_check_private_key(certificate.pointer, key.pointer) == 1
       && X509_check_ca(certificate.pointer) != 0
   }
@@ -34,8 +35,8 @@ extension CertificateAuthority {
     return unsafe X509_verify(other.pointer, key.pointer) == 1
   }
 
-  /// Certifies the key of a PKCS #10 request in DER, which must be signed with that key. Nothing
-  /// else is taken from the request.
+  /// Issues a certificate for the key of a PKCS #10 request in DER, which must be signed with that
+  /// key. Nothing else from the request is used.
   public func issue(_ options: IssueOptions, forKeyOf request: Bytes) throws(CryptoError)
     -> Certificate
   {
@@ -50,7 +51,7 @@ extension CertificateAuthority {
       unsafe copenssl_set_validity(pointer, start.milliseconds / 1000, end.milliseconds / 1000) == 1
     else { throw .library(reason: popOpenSSLError()) }
     for (type, text) in options.subject {
-      // A named string type is exempt from the bound of 64 characters, which nodes' names exceed.
+      // An explicit string type is exempt from the 64-character limit, which node names can exceed.
       let added = unsafe X509_NAME_add_entry_by_txt(
         X509_get_subject_name(pointer), type, V_ASN1_UTF8STRING, Array(text.utf8),
         Int32(clamping: text.utf8.count), -1, 0)
@@ -81,7 +82,7 @@ extension CertificateAuthority {
 }
 
 extension CertificateAuthority.IssueOptions {
-  /// The texts are those of x509v3_config(5).
+  /// The extensions, with values in the syntax of x509v3_config(5).
   fileprivate var extensions: [(kind: Int32, text: String)] {
     var extensions: [(Int32, String)] = []
     if !keyUsages.isEmpty {

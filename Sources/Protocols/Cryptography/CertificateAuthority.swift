@@ -1,7 +1,7 @@
 public import Base
 internal import COpenSSL
 
-/// What a certificate says.
+/// The contents of a certificate to issue.
 public struct CertificateProfile: Hashable, Sendable {
   public enum Usage: Hashable, Sendable { case client, server, both }
 
@@ -15,10 +15,11 @@ public struct CertificateProfile: Hashable, Sendable {
   public var notBefore: WallTime
   public var notAfter: WallTime
 
-  /// A certificate is valid from this long before its making, since the clocks of hosts differ.
+  /// A certificate is valid from this long before it is issued, to tolerate clock skew between
+  /// hosts.
   public static let backdating = Duration.seconds(3600)
 
-  /// Describes a certificate that is made `now`, and ends after `validity`.
+  /// Describes a certificate that is issued at `now`, and expires after `validity`.
   public init(
     commonName: String, organizations: [String] = [], usage: Usage, hostNames: [String] = [],
     addresses: [String] = [], now: WallTime, validity: Duration
@@ -54,7 +55,7 @@ public struct CertificateAuthority: Sendable {
     self.key = key
   }
 
-  /// A new authority with a self-signed certificate that may sign end certificates only.
+  /// Creates a CA with a self-signed certificate that may sign only leaf certificates.
   public static func create(
     commonName: String, now: WallTime, validity: Duration
   ) throws(CryptoError) -> CertificateAuthority {
@@ -70,14 +71,14 @@ public struct CertificateAuthority: Sendable {
     return CertificateAuthority(certificate: certificate, key: key)
   }
 
-  /// A new key with a certificate for it.
+  /// Generates a key, and issues a certificate for it.
   public func issue(_ profile: CertificateProfile) throws(CryptoError) -> CertifiedKey {
     let key = try PrivateKey.generate()
     // Safety: the key outlives the call.
     return CertifiedKey(certificate: try unsafe issue(profile, key: key.pointer), key: key)
   }
 
-  /// Certifies a key whose private half somebody else has.
+  /// Issues a certificate for a public key whose private key is held elsewhere.
   public func issue(
     _ profile: CertificateProfile, for key: PublicKey
   ) throws(CryptoError) -> Certificate {
@@ -107,7 +108,8 @@ public struct CertificateAuthority: Sendable {
   private static func unsigned(
     _ profile: CertificateProfile, key: OpaquePointer
   ) throws(CryptoError) -> Certificate {
-    // Safety: the certificate owns what OpenSSL gave, and every call below borrows it.
+    // Safety: the certificate owns the pointer that OpenSSL returned, and every call below borrows
+    // it.
     guard let pointer = unsafe X509_new() else { throw .library(reason: popOpenSSLError()) }
     let certificate = unsafe Certificate(owning: pointer)
     // X.509 version 3 is written as 2 (RFC 5280 section 4.1.2.1).
@@ -179,7 +181,8 @@ extension CertificateProfile.Usage {
 }
 
 extension CertificateProfile {
-  /// The extension's text, in which a comma would begin another name.
+  /// Returns the subjectAltName extension's text. Names are validated, because a comma would start
+  /// another name.
   fileprivate func alternativeNames() throws(CryptoError) -> String {
     let names = hostNames.map { "DNS:" + $0 } + addresses.map { "IP:" + $0 }
     for name in names {

@@ -1,21 +1,22 @@
 internal import COpenSSL
 
-/// Why a key, a certificate or a TLS session is refused.
+/// An error in loading or creating a key, a certificate or a TLS configuration.
 public enum CryptoError: Error, Hashable, Sendable {
-  /// A file of this kind is missing or is not what it should be; the reason is OpenSSL's.
+  /// A file with the given role is missing or invalid. The reason is from OpenSSL.
   case file(path: String, FileRole, reason: String)
-  /// A private key with a pass phrase, for which nobody is asked; the path is empty where the key
-  /// came from no file.
+  /// A private key is encrypted, and passphrases are not supported. The path is empty if the key is
+  /// not from a file.
   case encryptedKey(path: String)
   /// The certificate does not belong to the private key.
   case keyMismatch(certificate: String, key: String)
-  /// Text is no PEM of what was asked for.
+  /// The data is not PEM of the expected type.
   case notPEM(reason: String)
-  /// What a certificate should hold cannot be put into one.
+  /// The requested contents cannot be encoded in a certificate.
   case invalidProfile(reason: String)
   /// A `TLSPolicy` cannot be enforced.
   case invalidPolicy(reason: String)
-  /// OpenSSL refused to do something that depends on no input: memory, its own set-up.
+  /// An OpenSSL failure that does not depend on the input, such as in memory allocation or
+  /// initialization.
   case library(reason: String)
 
   public enum FileRole: String, Hashable, Sendable {
@@ -23,25 +24,25 @@ public enum CryptoError: Error, Hashable, Sendable {
   }
 }
 
-/// Why a TLS session ended.
+/// The reason that a TLS session failed.
 public enum TLSError: Error, Hashable, Sendable {
   /// The peer's certificate is not trusted: X509_V_ERR number and OpenSSL's reason.
   case certificateRejected(code: Int, reason: String)
-  /// A client that must show a certificate showed none.
+  /// A client did not present a required certificate.
   case noPeerCertificate
-  /// Bytes that are no TLS, an alert from the peer, no protocol or cipher in common.
+  /// The data is not TLS, the peer sent an alert, or there is no common protocol or cipher.
   case protocolFailure(reason: String)
-  /// The transport ended without the peer's close_notify: what came may be cut short.
+  /// The transport closed without the peer's close_notify, so the received data may be truncated.
   case truncated
 }
 
-/// Takes the oldest reason from the thread's queue of OpenSSL errors, and empties it.
+/// Returns the oldest reason in the thread's OpenSSL error queue, and clears the queue.
 func popOpenSSLError() -> String {
   let code = ERR_get_error()
   defer { ERR_clear_error() }
   guard code != 0 else { return "unknown error" }
   var buffer = [CChar](repeating: 0, count: 256)
-  // Safety: the call writes at most 256 bytes and ends them with a zero.
+  // Safety: the call writes at most 256 bytes, including the NUL terminator.
   unsafe buffer.withUnsafeMutableBufferPointer { pointer in
     unsafe ERR_error_string_n(code, pointer.baseAddress, pointer.count)
   }

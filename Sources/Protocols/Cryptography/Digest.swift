@@ -13,7 +13,7 @@ public enum DigestAlgorithm: Sendable {
   case sha512
 }
 
-/// A hash over bytes that come in parts.
+/// An incremental hash.
 @safe public final class Digest {
   // Safety: freed once, in deinit.
   private let context: OpaquePointer
@@ -46,7 +46,7 @@ public enum DigestAlgorithm: Sendable {
     precondition(updated == 1, "a digest in progress takes bytes")
   }
 
-  /// The hash; the digest is used up.
+  /// Returns the hash. The digest cannot be used afterwards.
   public func finish() -> Bytes {
     var output = [UInt8](repeating: 0, count: Int(EVP_MAX_MD_SIZE))
     var count: UInt32 = 0
@@ -65,7 +65,7 @@ public enum DigestAlgorithm: Sendable {
   }
 }
 
-/// Random bytes that are fit for secrets.
+/// Cryptographically secure random bytes.
 public enum SecureRandom {
   public static func bytes(_ count: Int) -> Bytes {
     var output = [UInt8](repeating: 0, count: count)

@@ -1,7 +1,7 @@
 public import Base
 internal import COpenSSL
 
-/// The half of a key that others check signatures with.
+/// A public key, for verifying signatures.
 @safe public final class PublicKey: @unchecked Sendable {
   // Safety: OpenSSL counts references atomically and nothing changes the key; freed in deinit.
   let pointer: OpaquePointer
@@ -41,7 +41,7 @@ internal import COpenSSL
     try self.init(of: key)
   }
 
-  /// The public half of a private key.
+  /// Creates the public key of a private key.
   public convenience init(of key: PrivateKey) throws(CryptoError) {
     try self.init(der: try unsafe Self.subjectInfo(of: key.pointer))
   }
@@ -71,7 +71,7 @@ internal import COpenSSL
     return memory.contents
   }
 
-  /// Whether it lies on the curve P-256.
+  /// Whether this is a P-256 key.
   var isP256: Bool { unsafe copenssl_is_p256(pointer) == 1 }
 
   private static func subjectInfo(of pointer: OpaquePointer) throws(CryptoError) -> Bytes {
@@ -79,7 +79,7 @@ internal import COpenSSL
     let count = unsafe i2d_PUBKEY(pointer, &start)
     guard count > 0, let start = unsafe start else { throw .library(reason: popOpenSSLError()) }
     defer { unsafe copenssl_free(start) }
-    // Safety: OpenSSL answers how many bytes it allocated; they are copied at once.
+    // Safety: OpenSSL returns the number of bytes that it allocated; they are copied immediately.
     return unsafe Bytes(Array(UnsafeBufferPointer(start: start, count: Int(count))))
   }
 }

@@ -26,7 +26,7 @@ internal import COpenSSL
     while let list = unsafe PEM_read_bio_X509_CRL(file, nil, copenssl_refuse_password, nil) {
       lists.append(unsafe RevocationList(owning: list))
     }
-    // Any other reason is a damaged block, which may have revoked a certificate.
+    // Any other reason means a corrupt block, which may have revoked a certificate.
     if ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE, !lists.isEmpty { return lists }
     unsafe BIO_ctrl(file, BIO_CTRL_RESET, 0, nil)
     guard let list = unsafe d2i_X509_CRL_bio(file, nil) else {

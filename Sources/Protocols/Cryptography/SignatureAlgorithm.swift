@@ -13,12 +13,12 @@ public struct SignatureAlgorithm: Hashable, Sendable {
     self.name = name
   }
 
-  /// Whether it has a shared secret instead of a key pair.
+  /// Whether the algorithm uses a shared secret instead of a key pair.
   public var isSymmetric: Bool { name.hasPrefix("HS") }
 
   private var digestName: String? { name == "EdDSA" ? nil : "SHA" + name.dropFirst(2) }
 
-  /// The bytes of each half of an ECDSA signature; 0 for other algorithms.
+  /// The size in bytes of each half of an ECDSA signature; 0 for other algorithms.
   private var halfBytes: Int { ["ES256": 32, "ES384": 48, "ES512": 66][name] ?? 0 }
 
   /// Whether a key has the type and the curve that the algorithm needs.
@@ -41,7 +41,7 @@ public struct SignatureAlgorithm: Hashable, Sendable {
   }
 
   func signature(of message: Bytes, by key: PrivateKey) -> Bytes? {
-    // Safety: the buffer has the size that OpenSSL names for this key's signatures.
+    // Safety: the buffer has the maximum signature size that OpenSSL reports for this key.
     var count = unsafe Int(EVP_PKEY_get_size(key.pointer))
     var output = [UInt8](repeating: 0, count: count)
     let isSigned = unsafe withContext(key.pointer, isSigning: true) { context in
@@ -80,7 +80,7 @@ public struct SignatureAlgorithm: Hashable, Sendable {
     guard let context = unsafe EVP_MD_CTX_new() else { return false }
     defer {
       unsafe EVP_MD_CTX_free(context)
-      // An invalid signature leaves its reason in the thread's queue.
+      // An invalid signature leaves an error in the thread's OpenSSL error queue.
       ERR_clear_error()
     }
     var keyContext: OpaquePointer?

@@ -3,9 +3,9 @@ internal import COpenSSL
 
 /// A key of 256 bits that encrypts and authenticates any number of messages.
 ///
-/// Each message has a key of its own: the HMAC-SHA256 of 16 random bytes under this one. With that
-/// it is sealed by AES-256-GCM (NIST SP 800-38D) under a nonce of zeros. Random nonces under a
-/// single key would be safe for 2^32 messages only, which a busy log writes within weeks.
+/// Each message is encrypted with its own key, the HMAC-SHA256 of 16 random bytes under this key,
+/// using AES-256-GCM (NIST SP 800-38D) and an all-zero nonce. Random nonces under a single key
+/// would be safe for only 2^32 messages, which a busy log writes within weeks.
 ///
 /// A sealed message is the 16 random bytes, the ciphertext and a tag of 16 bytes.
 public struct SymmetricKey: EncryptionKey {
@@ -34,7 +34,7 @@ public struct SymmetricKey: EncryptionKey {
     secret = key
   }
 
-  /// Tells keys apart, and gives nothing of this one away.
+  /// A fingerprint that identifies the key without revealing it.
   public var name: UInt64 {
     derive(from: "fingerprint").prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
   }
@@ -73,7 +73,8 @@ public struct SymmetricKey: EncryptionKey {
   private func crypt(
     _ input: Bytes, salt: Bytes, context: Bytes, tag: inout [UInt8], isSealing: Bool
   ) -> Bytes? {
-    // Safety: the cipher is freed here. GCM writes as many bytes as it reads, and none at its end.
+    // Safety: the cipher is freed here. GCM writes as many bytes as it reads, and none on
+    // finalization.
     let cipher = unsafe EVP_CIPHER_CTX_new()
     defer { unsafe EVP_CIPHER_CTX_free(cipher) }
     let (source, key, tagBytes) = (input.array, derive(from: salt), Int32(Self.tagBytes))

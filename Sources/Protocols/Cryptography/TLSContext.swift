@@ -15,7 +15,7 @@ public struct TLSCredentials: Hashable, Sendable {
   /// The suffix of a new certificate's name during a renewal: `a.next.crt` replaces `a.crt`.
   public static let pendingSuffix = ".next"
 
-  /// The same key with the certificate that a renewal has not yet renamed.
+  /// The same key with the renewed certificate that has not been renamed into place yet.
   fileprivate var pending: TLSCredentials? {
     certificateFile.removingSuffix(".crt").map {
       Self(certificateFile: $0 + Self.pendingSuffix + ".crt", privateKeyFile: privateKeyFile)
@@ -23,7 +23,7 @@ public struct TLSCredentials: Hashable, Sendable {
   }
 }
 
-/// How one side of TLS connections is set up.
+/// The configuration of one side of a TLS connection.
 public struct TLSSettings: Hashable, Sendable {
   public enum Role: Hashable, Sendable {
     case client
@@ -31,31 +31,31 @@ public struct TLSSettings: Hashable, Sendable {
   }
 
   public enum PeerVerification: Hashable, Sendable {
-    /// The peer's chain must lead to `trustedFile`; a client checks the server's name too, and a
-    /// server turns away who shows no certificate.
+    /// The peer's chain must lead to `trustedFile`. A client also verifies the server name, and a
+    /// server rejects clients without a certificate.
     case required
-    /// Server only: who shows a certificate shows a valid one.
+    /// Server only: a client certificate is optional, but must be valid if presented.
     case ifGiven
-    /// Server: clients are asked for no certificate. Client: any server is believed; only for a
-    /// user who asks for it by name (`--insecure-skip-tls-verify`).
+    /// A server requests no client certificate. A client trusts any server; use this only on
+    /// explicit request (`--insecure-skip-tls-verify`).
     case none
   }
 
   public var role: Role
-  /// A server has them; a client has them where the server wants to know who it is.
+  /// Required for a server. A client needs them if the server authenticates clients.
   public var credentials: TLSCredentials?
-  /// PEM of the authorities that vouch for peers, each of them an anchor, whoever signed it; nil is
-  /// the system's own list.
+  /// The PEM file of trusted CAs. Each is a trust anchor, even if it is not self-signed. Nil means
+  /// the system roots.
   public var trustedFile: String?
-  /// These authorities, in PEM, count in place of `trustedFile` unless it is empty.
+  /// Trusted CAs in PEM. If not empty, they replace `trustedFile`.
   public var trustedPEM = Bytes()
   /// Whether the system's CA certificates are trusted in addition to `trustedFile`.
   public var includesSystemRoots = false
   public var verification: PeerVerification
-  /// ALPN, best first: `h2`, `http/1.1`. Empty: not negotiated.
+  /// The ALPN protocols in order of preference, such as `h2` and `http/1.1`. Empty disables ALPN.
   public var protocols: [String]
-  /// The peer's certificate counts whatever its dates are. This is for a port at which certificates
-  /// ask for their successors.
+  /// Whether the validity period of the peer's certificate is ignored. Used on the port that serves
+  /// certificate renewal.
   public var ignoresDates = false
   /// Whether a server ignores the `DenyList` of `trustedFile`, because it checks clients itself.
   public var ignoresDenyList = false
@@ -79,7 +79,7 @@ public struct TLSSettings: Hashable, Sendable {
     return settings
   }
 
-  /// A server that asks clients for certificates where `trustedFile` is given.
+  /// Returns server settings that require client certificates if `trustedFile` is given.
   public static func server(
     _ credentials: TLSCredentials, trustedFile: String? = nil,
     protocols: [String] = ["h2", "http/1.1"]
@@ -89,7 +89,7 @@ public struct TLSSettings: Hashable, Sendable {
       verification: trustedFile == nil ? .none : .required, protocols: protocols)
   }
 
-  /// A client that checks the server's chain and name.
+  /// Returns client settings that verify the server's chain and name.
   public static func client(
     _ credentials: TLSCredentials? = nil, trustedFile: String?, protocols: [String] = ["h2"]
   ) -> TLSSettings {
@@ -99,8 +99,8 @@ public struct TLSSettings: Hashable, Sendable {
   }
 }
 
-/// Makes TLS sessions of one set-up. Files that changed are read again for the next session; while
-/// they cannot be used, sessions go on with what was read last.
+/// Creates TLS sessions from one configuration. Changed files are reloaded for the next session.
+/// While they are invalid, sessions use the last loaded version.
 public final class TLSContext: Sendable {
   public let settings: TLSSettings
   private let loaded: Mutex<LoadedContext>
@@ -110,7 +110,7 @@ public final class TLSContext: Sendable {
 
   private struct LoadedContext: Sendable {
     var context: ContextHandle
-    /// What the files looked like when they were read, or last tried.
+    /// The file metadata at the last load attempt.
     var stamps: [FileStamp?]
     var reloadFailure: CryptoError?
     var reloadCount = 0
@@ -155,14 +155,14 @@ public final class TLSContext: Sendable {
     }
   }
 
-  /// Why changed files are not in use, or nil.
+  /// The error of the last reload, or nil if it succeeded.
   public var reloadFailure: CryptoError? { loaded.withLock { $0.reloadFailure } }
 
-  /// How many times changed files came into use.
+  /// The number of successful reloads.
   public var reloadCount: Int { loaded.withLock { $0.reloadCount } }
 
-  /// A session before its handshake. A verifying client names the server it means: a host name or
-  /// an address.
+  /// Creates a session that is ready for its handshake. A verifying client must pass the server's
+  /// host name or address.
   public func makeSession(serverName: String? = nil) throws(CryptoError) -> TLSSession {
     precondition(
       settings.role == .server || settings.verification == .none || serverName != nil,
@@ -218,7 +218,7 @@ public final class TLSContext: Sendable {
   }
 }
 
-/// OpenSSL's SSL_CTX with what it refers to.
+/// Owns an OpenSSL SSL_CTX and the memory that it references.
 @safe final class ContextHandle: @unchecked Sendable {
   // Safety: set up in init only and shared read-only afterwards, which OpenSSL allows; freed in
   // deinit, when no session refers to it any more.
@@ -292,7 +292,7 @@ public final class TLSContext: Sendable {
       throw .file(path: file, .trustedCertificates, reason: popOpenSSLError())
     }
     guard settings.role == .server, let names = unsafe SSL_load_client_CA_file(file) else { return }
-    // Tells a client which of its certificates can help.
+    // Tells clients which CAs are accepted, so that they can choose a certificate.
     unsafe SSL_CTX_set_client_CA_list(pointer, names)
   }
 
@@ -332,7 +332,7 @@ public final class TLSContext: Sendable {
     }
   }
 
-  /// The list behind its length, in memory that the context refers to; see COpenSSL.h.
+  /// Allocates the length-prefixed ALPN list that the context references; see COpenSSL.h.
   private static func allocateProtocolList(_ protocols: [String]) -> UnsafeMutableRawPointer? {
     let list = TLSSession.protocolList(protocols)
     guard !list.isEmpty else { return nil }

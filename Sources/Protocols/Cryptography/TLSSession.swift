@@ -1,14 +1,14 @@
 public import Base
 internal import COpenSSL
 
-/// One TLS connection between two buffers: ciphertext goes in and comes out, whoever moves it.
+/// A TLS connection over in-memory buffers. The caller transports the ciphertext.
 ///
 ///     .handshaking --handshake()--> .open --close_notify--> .closed
 ///
-/// Used by one thread at a time; a handshake may run on another thread than the rest.
+/// Used by one thread at a time. The handshake may run on a different thread than other calls.
 @safe public final class TLSSession: @unchecked Sendable {
-  // Safety: nothing is shared with other sessions but the context, which is read-only. The SSL owns
-  // both BIOs and is freed in deinit.
+  // Safety: sessions share only the context, which is read-only. The SSL owns both BIOs and is
+  // freed in deinit.
   private let ssl: OpaquePointer
   /// Ciphertext from the peer, owned by `ssl`.
   private let incoming: OpaquePointer
@@ -18,23 +18,24 @@ internal import COpenSSL
   private let verifiesPeer: Bool
   private let isServer: Bool
   private let policy: TLSPolicy
-  /// Received ciphertext may have made the buffer for it large.
+  /// Whether received ciphertext may have grown the input buffer.
   private var hasLargeInputBuffer = false
 
   public enum State: Hashable, Sendable {
     case handshaking, open
-    /// The peer said that it sends no more.
+    /// The peer has sent close_notify.
     case closed
   }
 
   public private(set) var state = State.handshaking
 
   private enum Bounds {
-    /// Plaintext of one record (RFC 8446 section 5.1).
+    /// The maximum plaintext size of a record (RFC 8446 section 5.1).
     static let recordBytes = 16 << 10
-    /// Plaintext that is encrypted before its ciphertext is fetched.
+    /// The amount of plaintext to encrypt before draining the ciphertext.
     static let sliceBytes = 64 << 10
-    /// What an idle session may keep in each direction. Connections are many, and mostly idle.
+    /// The buffer capacity that an idle session retains in each direction. There are many
+    /// connections, and most are idle.
     static let retainedBytes = 8 << 10
   }
 
@@ -70,7 +71,7 @@ internal import COpenSSL
     _ settings: TLSSettings, serverName: String?
   ) throws(CryptoError) {
     let list = TLSSession.protocolList(settings.protocols)
-    // Answers 0 for success, unlike its neighbours.
+    // Returns 0 on success, unlike related OpenSSL functions.
     if !list.isEmpty, unsafe SSL_set_alpn_protos(ssl, list, UInt32(list.count)) != 0 {
       throw .library(reason: popOpenSSLError())
     }
@@ -86,7 +87,7 @@ internal import COpenSSL
     else { throw .invalidProfile(reason: "\(serverName): \(popOpenSSLError())") }
   }
 
-  /// ALPN's wire format (RFC 7301 section 3.1): names behind their lengths.
+  /// Encodes the names in the ALPN wire format, each prefixed by its length (RFC 7301 section 3.1).
   static func protocolList(_ protocols: [String]) -> [UInt8] {
     protocols.flatMap { name in
       precondition((1...255).contains(name.utf8.count), "a protocol's name has 1...255 bytes")
@@ -96,7 +97,7 @@ internal import COpenSSL
 
   // MARK: - Ciphertext
 
-  /// Takes over what the transport received.
+  /// Buffers ciphertext received from the transport.
   public func receive(_ ciphertext: Bytes) {
     guard !ciphertext.isEmpty else { return }
     // Safety: OpenSSL copies the borrowed bytes during the call.
@@ -107,15 +108,15 @@ internal import COpenSSL
     if ciphertext.count > Bounds.retainedBytes / 2 { hasLargeInputBuffer = true }
   }
 
-  /// Ciphertext that waits to be sent.
+  /// Whether ciphertext is waiting to be sent.
   public var hasOutput: Bool { unsafe copenssl_pending(outgoing) > 0 }
 
-  /// Memory that OpenSSL's buffers hold for this session, in use or not.
+  /// The total capacity of this session's OpenSSL buffers.
   package var bufferBytes: Int {
     unsafe copenssl_capacity(incoming) + copenssl_capacity(outgoing)
   }
 
-  /// Moves the waiting ciphertext behind what `buffer` holds.
+  /// Moves the pending ciphertext to the end of `buffer`.
   public func takeOutput(into buffer: inout ByteBuffer) {
     takeOutput(into: &buffer, retaining: Bounds.retainedBytes)
   }
@@ -124,15 +125,17 @@ internal import COpenSSL
     var start: UnsafePointer<CChar>?
     let count = unsafe copenssl_memory(outgoing, &start)
     guard count > 0 else { return }
-    // Safety: OpenSSL answers how many bytes lie there; they are copied before it is emptied.
+    // Safety: OpenSSL returns the number of valid bytes, and they are copied before the BIO is
+    // emptied.
     unsafe buffer.write(unsafe: UnsafeRawBufferPointer(start: start, count: count))
     unsafe copenssl_empty(outgoing, retainedBytes)
   }
 
   // MARK: - Handshake
 
-  /// Goes as far as the received ciphertext allows; true once the session is open. Output may wait
-  /// afterwards in any case, also an alert behind an error. Costs about a millisecond of CPU.
+  /// Advances the handshake with the received ciphertext and returns true once the session is open.
+  /// Output may be pending afterwards, including an alert after an error. Takes about a millisecond
+  /// of CPU time.
   public func handshake() throws(TLSError) -> Bool {
     guard state == .handshaking else { return true }
     clearErrorQueue()
@@ -158,18 +161,18 @@ internal import COpenSSL
     return .protocolFailure(reason: text)
   }
 
-  /// The protocol that ALPN chose, or nil.
+  /// The protocol negotiated with ALPN, or nil.
   public var negotiatedProtocol: String? {
     var name: UnsafePointer<UInt8>?
     var count: UInt32 = 0
     unsafe SSL_get0_alpn_selected(ssl, &name, &count)
     guard count > 0 else { return nil }
-    // Safety: OpenSSL answers how many bytes lie there; they are copied at once.
+    // Safety: OpenSSL returns the number of valid bytes, and they are copied immediately.
     return unsafe String(
       decoding: UnsafeBufferPointer(start: name, count: Int(count)), as: UTF8.self)
   }
 
-  /// Who the peer is: from its certificate, where that was verified.
+  /// The identity from the peer's certificate, or nil if no certificate was verified.
   public var peer: CertificateIdentity? {
     guard verifiesPeer, state != .handshaking, unsafe SSL_get_verify_result(ssl) == X509_V_OK,
       let pointer = unsafe SSL_get1_peer_certificate(ssl)
@@ -187,13 +190,13 @@ internal import COpenSSL
     return unsafe Certificate(owning: pointer)
   }
 
-  /// `TLSv1.3` and the like.
+  /// The negotiated protocol version, such as `TLSv1.3`.
   public var version: String { unsafe String(cString: SSL_get_version(ssl)) }
 
   // MARK: - Plaintext
 
-  /// Moves decrypted bytes behind what `buffer` holds, at most about `count`; false where more
-  /// ciphertext is needed first. Sets `state` to closed at the peer's close_notify.
+  /// Appends up to about `count` decrypted bytes to `buffer`. Returns false if more ciphertext is
+  /// needed. Sets `state` to closed on the peer's close_notify.
   public func read(into buffer: inout ByteBuffer, upTo count: Int) throws(TLSError) -> Bool {
     guard state == .open else { return false }
     defer { releaseInput() }
@@ -202,7 +205,8 @@ internal import COpenSSL
       let readCount = readRecord(into: &buffer)
       if readCount > 0 {
         moved += Int(readCount)
-        // To ask again would cost as much as the record did, and tell what is known.
+        // Skips a read that is known to return nothing, because it would cost as much as reading a
+        // record.
         if unsafe SSL_pending(ssl) == 0 && copenssl_pending(incoming) == 0 { return false }
         continue
       }
@@ -217,17 +221,18 @@ internal import COpenSSL
     return true
   }
 
-  /// A burst's storage is not kept.
+  /// Shrinks the input buffer after a burst.
   private func releaseInput() {
     guard hasLargeInputBuffer, unsafe copenssl_pending(incoming) == 0 else { return }
     hasLargeInputBuffer = false
     unsafe copenssl_empty(incoming, Bounds.retainedBytes)
   }
 
-  /// What SSL_read answers; more than 0: so many bytes were moved.
+  /// Returns the result of SSL_read. A positive value is the number of bytes appended.
   private func readRecord(into buffer: inout ByteBuffer) -> Int32 {
     clearErrorQueue()
-    // Safety: OpenSSL writes at most the room's length and answers how many; no other is read.
+    // Safety: OpenSSL writes at most the buffer's length and returns the count. Only those bytes
+    // are read.
     return unsafe withUnsafeTemporaryAllocation(
       byteCount: Bounds.recordBytes, alignment: 16
     ) { scratch in
@@ -239,7 +244,7 @@ internal import COpenSSL
     }
   }
 
-  /// Encrypts all of `plaintext`, in records as large as they may be.
+  /// Encrypts all of `plaintext`, using records of the maximum size.
   public func write(_ plaintext: UnsafeRawBufferPointer) throws(TLSError) {
     precondition(state != .handshaking, "a session carries bytes once it is open")
     var offset = 0
@@ -265,8 +270,8 @@ internal import COpenSSL
     try outcome.get()
   }
 
-  /// Encrypts all of `plaintext` and moves the ciphertext behind what `buffer` holds. Slice by
-  /// slice: OpenSSL's buffer stays small, whatever passes.
+  /// Encrypts all of `plaintext` and appends the ciphertext to `buffer`. Works in slices so that
+  /// OpenSSL's buffer stays small.
   public func write(_ plaintext: Bytes, into buffer: inout ByteBuffer) throws(TLSError) {
     var rest = plaintext
     if rest.count > Bounds.recordBytes { buffer.reserve(rest.count + rest.count >> 7) }
@@ -279,21 +284,22 @@ internal import COpenSSL
     takeOutput(into: &buffer)
   }
 
-  /// Says that this side sends no more (close_notify).
+  /// Sends close_notify, which ends the output of this side.
   public func close() {
     guard state != .handshaking else { return }
     clearErrorQueue()
     _ = unsafe SSL_shutdown(ssl)
   }
 
-  /// Tells what the end of the transport means: an error where the peer had not said goodbye.
+  /// Throws if the peer has not sent close_notify. Call this when the transport reaches end of
+  /// stream.
   public func checkCleanShutdown() throws(TLSError) {
     guard state == .closed else { throw .truncated }
   }
 }
 
-/// Errors that an earlier call has left would be taken for the next one's. To clear what is empty
-/// costs more than to look.
+/// Clears OpenSSL's error queue, so that earlier errors are not attributed to the next call.
+/// Peeking is cheaper than clearing an empty queue.
 private func clearErrorQueue() {
   if ERR_peek_error() != 0 { ERR_clear_error() }
 }

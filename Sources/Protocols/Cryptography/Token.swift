@@ -2,24 +2,25 @@ public import Base
 internal import COpenSSL
 internal import JSON
 
-/// Why a token is not believed.
+/// The reason why a token was rejected.
 public enum TokenError: Error, Hashable, Sendable {
-  /// Not three parts of base64url, a header that is no JSON object, or parameters that must be
-  /// understood and are not (RFC 7515 section 4.1.11).
+  /// The token is not three base64url parts, its header is not a JSON object, or it has unsupported
+  /// critical parameters (RFC 7515 section 4.1.11).
   case malformed
-  /// Signed by another algorithm than ES256; what the header calls it, empty where it does not say.
+  /// The algorithm is not ES256. The payload is the algorithm named in the header, or empty if
+  /// there is none.
   case unsupportedAlgorithm(String)
   /// The header names a key that is not trusted.
   case unknownKey(String)
   case badSignature
 }
 
-/// Signs JSON Web Tokens by ES256: ECDSA on P-256 with SHA-256 (RFC 7515, RFC 7518 section 3.4).
+/// Signs JSON Web Tokens with ES256: ECDSA on P-256 with SHA-256 (RFC 7515, RFC 7518 section 3.4).
 public struct TokenSigner: Sendable {
-  /// What the tokens' header names the key by, see `PublicKey.tokenKeyID`.
+  /// The key ID in token headers; see `PublicKey.tokenKeyID`.
   public let keyID: String
   private let key: PrivateKey
-  /// The first part of every token, with its dot.
+  /// The encoded header of every token, including the trailing dot.
   private let encodedHeader: String
 
   /// Throws for a key that is not on P-256.
@@ -32,18 +33,18 @@ public struct TokenSigner: Sendable {
     encodedHeader = Base64.encodeURL(Bytes(header.text())) + "."
   }
 
-  /// A token with these claims, which are the text of a JSON object (RFC 7519 section 4).
+  /// Returns a signed token. The claims are the text of a JSON object (RFC 7519 section 4).
   public func token(claims: Bytes) throws(CryptoError) -> String {
     let signed = encodedHeader + Base64.encodeURL(claims)
     return try signed + "." + Base64.encodeURL(ES256.signature(of: Bytes(signed), by: key))
   }
 }
 
-/// Checks the signatures of tokens against the keys that are trusted: the present one and those of
-/// before, so that keys can be replaced while tokens are in use.
+/// Verifies token signatures against the current and previous keys, so that keys can be rotated
+/// while tokens are in use.
 public struct TokenVerifier: Sendable {
   private let keys: [(id: String, key: PublicKey)]
-  /// Longer ones are refused unread: no token of ours comes near.
+  /// Longer tokens are rejected without being parsed. Keelson's tokens are much shorter.
   private static let bytesMax = 16 << 10
 
   /// Throws for a key that is not on P-256.
@@ -56,7 +57,7 @@ public struct TokenVerifier: Sendable {
     self.keys = known
   }
 
-  /// The claims of a token whose signature is good, unjudged: neither times nor audiences.
+  /// Verifies the signature and returns the claims. Times and audiences are not validated.
   public func claims(of token: String) throws(TokenError) -> Bytes {
     guard token.utf8.count <= Self.bytesMax else { throw .malformed }
     let parts = token.split(byte: ".", omittingEmptySubsequences: false)
@@ -81,7 +82,7 @@ public struct TokenVerifier: Sendable {
     try? JSONValue(parsing: bytes).object
   }
 
-  /// The keys for who checks tokens elsewhere: a JWK Set (RFC 7517 section 5).
+  /// Returns the keys as a JWK Set for external verifiers (RFC 7517 section 5).
   public func keySet() throws(CryptoError) -> Bytes {
     var set: [JSONValue] = []
     for (id, key) in keys {
@@ -97,17 +98,18 @@ public struct TokenVerifier: Sendable {
 }
 
 extension PublicKey {
-  /// As Kubernetes names keys in tokens: the SHA-256 of SubjectPublicKeyInfo, in base64url.
+  /// Returns the key ID as Kubernetes computes it: the SHA-256 of SubjectPublicKeyInfo, in
+  /// base64url.
   public func tokenKeyID() throws(CryptoError) -> String {
     Base64.encodeURL(Digest.hash(try der(), .sha256))
   }
 }
 
-/// Signatures as JWS has them: r and s, 32 bytes each, high byte first (RFC 7518 section 3.4).
+/// Signatures in the JWS format: r and s, 32 big-endian bytes each (RFC 7518 section 3.4).
 private enum ES256 {
   static let count = 64
 
-  /// The public point: x and y (RFC 7518 section 6.2.1).
+  /// Returns the x and y coordinates of the public point (RFC 7518 section 6.2.1).
   static func point(of key: PublicKey) throws(CryptoError) -> Bytes {
     var output = [UInt8](repeating: 0, count: count)
     // Safety: OpenSSL writes 64 bytes during the call.
@@ -133,14 +135,14 @@ private enum ES256 {
   static func isValid(_ signature: Bytes, of bytes: Bytes, by key: PublicKey) -> Bool {
     guard signature.count == count else { return false }
     let parts = signature.array
-    // Safety: OpenSSL reads the borrowed bytes, of the signature 64, during the call.
+    // Safety: OpenSSL reads the borrowed input and the 64 signature bytes during the call.
     let isValid = unsafe bytes.withUnsafeBytes { input in
       unsafe parts.withUnsafeBufferPointer { parts in
         unsafe copenssl_check_es256(
           key.pointer, input.baseAddress, input.count, parts.baseAddress) == 1
       }
     }
-    // A bad signature leaves its reason in the thread's queue.
+    // An invalid signature leaves an error in the thread's OpenSSL error queue.
     if !isValid { ERR_clear_error() }
     return isValid
   }

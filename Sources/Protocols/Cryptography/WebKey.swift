@@ -1,18 +1,18 @@
 public import Base
 internal import JSON
 
-/// A web key is another party's public key for signed tokens, read from a JWK (RFC 7517).
+/// Another party's public key for verifying tokens, parsed from a JWK (RFC 7517).
 public struct WebKey: Sendable {
-  /// These algorithms of RFC 7518 section 3.1 can be checked. None of them has a shared secret.
+  /// The supported algorithms of RFC 7518 section 3.1. All are asymmetric.
   public static let algorithms = ["RS", "PS", "ES"].flatMap {
     ["\($0)256", "\($0)384", "\($0)512"]
   }
 
   private let key: PublicKey
-  /// The key is for these algorithms only, whatever a token's header says.
+  /// The algorithms allowed for this key, regardless of a token's header.
   private let algorithms: [String]
 
-  /// RFC 7518 section 3.3 demands 2,048 bits. Far longer keys would cost seconds.
+  /// RFC 7518 section 3.3 requires at least 2,048 bits. Much longer keys would take seconds to use.
   private static let modulusBytes = 256...1024
   /// The identifiers are those of RFC 5480 section 2.1.1 and RFC 8017 appendix C.
   private static let curves: [String: (algorithm: String, count: Int, identifier: [UInt8])] = [
@@ -25,8 +25,8 @@ public struct WebKey: Sendable {
     0x2A, 0x86, 0x48, 0x86, 0xF7, 0x0D, 0x01, 0x01, 0x01,
   ]
 
-  /// Returns the claims of a token that one of these JWKs has signed, and nil for any other token.
-  /// The claims are not judged, and a JWK that cannot be used is passed over.
+  /// Returns the claims of a token signed by one of these JWKs, or nil. The claims are not
+  /// validated, and unusable JWKs are skipped.
   public static func claims(of token: String, signedByOneOf keys: [Bytes]) -> Bytes? {
     guard let parts = SignedToken(token) else { return nil }
     return keys.contains { WebKey($0)?.hasSigned(parts) == true } ? parts.claims : nil
@@ -72,7 +72,7 @@ public struct WebKey: Sendable {
   }
 }
 
-/// Writes the few types of DER (X.690) that public keys and signatures are made of.
+/// Encodes the DER types (X.690) needed for public keys and signatures.
 enum DER {
   static let null: [UInt8] = [0x05, 0]
 
@@ -80,13 +80,13 @@ enum DER {
   static func identifier(_ content: [UInt8]) -> [UInt8] { element(0x06, content) }
   static func bits(_ content: [UInt8]) -> [UInt8] { element(0x03, [0] + content) }
 
-  /// The number is not negative, and has its high byte first.
+  /// Encodes a non-negative big-endian number.
   static func integer(_ number: [UInt8]) -> [UInt8] {
     let digits = number.drop { $0 == 0 }
     return element(0x02, (digits.first ?? 0x80 >= 0x80 ? [0] : []) + digits)
   }
 
-  /// The content is shorter than 64 KiB.
+  /// The content must be shorter than 64 KiB.
   static func element(_ tag: UInt8, _ content: [UInt8]) -> [UInt8] {
     let (high, low) = (UInt8(content.count >> 8), UInt8(content.count & 0xFF))
     let length: [UInt8] = high > 0 ? [0x82, high, low] : low >= 0x80 ? [0x81, low] : [low]

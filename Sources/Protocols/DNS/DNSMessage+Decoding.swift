@@ -1,21 +1,21 @@
 public import Base
 
-/// The ways in which bytes fail to be a DNS message.
+/// An error in decoding a DNS message.
 public enum DNSError: Error, Hashable, Sendable {
   case endsEarly
   case badLabel(offset: Int)
-  /// A pointer does not lead backwards, or ends too long a chain of pointers.
+  /// A compression pointer does not point backwards, or the pointer chain is too long.
   case badPointer(offset: Int)
   case nameTooLong(offset: Int)
   case severalQuestions
-  /// There are several OPT records, or one that has a name.
+  /// There are several OPT records, or an OPT record has a non-root name.
   case badEDNS
 }
 
 extension DNSMessage {
   static let headerBytes = 12
 
-  /// Reads the header alone, which is enough to tell the sender that the rest is malformed.
+  /// Decodes only the header, which is enough to respond to a malformed message.
   public init?(headerOf bytes: Bytes) {
     guard bytes.count >= Self.headerBytes else { return nil }
     let bits = UInt16(bytes[2]) << 8 | UInt16(bytes[3])
@@ -24,7 +24,7 @@ extension DNSMessage {
     answer.code.number = bits & 15
   }
 
-  /// Reads a whole message. Bytes behind its last record are ignored.
+  /// Decodes a complete message. Bytes after the last record are ignored.
   public init(decoding bytes: Bytes) throws(DNSError) {
     guard let header = DNSMessage(headerOf: bytes) else { throw .endsEarly }
     self = header
@@ -41,7 +41,7 @@ extension DNSMessage {
     }
   }
 
-  /// EDNS keeps its fields where other records have their class and TTL (RFC 6891 §6.1.3).
+  /// EDNS stores its fields in the record's class and TTL (RFC 6891 §6.1.3).
   private mutating func decodeEDNS(_ record: ResourceRecord) throws(DNSError) {
     guard edns == nil, record.name == .root else { throw .badEDNS }
     edns = EDNS(wantsSignatures: record.ttlSeconds & 0x8000 != 0)
@@ -51,7 +51,7 @@ extension DNSMessage {
   }
 }
 
-/// Unlike a `ByteReader`, this one can jump, as compressed names demand.
+/// Reads a DNS message. Unlike `ByteReader`, it can seek, which compressed names require.
 private struct MessageReader {
   let bytes: Bytes
   var offset: Int
@@ -80,7 +80,7 @@ private struct MessageReader {
     return record
   }
 
-  /// RFC 1035 §4.1.4.
+  /// Reads a name that may be compressed (RFC 1035 §4.1.4).
   private mutating func name() throws(DNSError) -> DomainName {
     var octets: [UInt8] = []
     octets.reserveCapacity(64)
@@ -116,7 +116,7 @@ private struct MessageReader {
     return bytes[offset - 1]
   }
 
-  /// Copies, so that a cached record does not keep its whole message in memory.
+  /// Returns a copy, so that a cached record does not retain the whole message.
   private mutating func readBytes(_ count: Int) throws(DNSError) -> Bytes {
     guard count >= 0, offset + count <= bytes.count else { throw .endsEarly }
     offset += count

@@ -5,9 +5,9 @@ extension DNSMessage {
 
   /// Writes the message with compressed names into at most `bytesMax` bytes, 512...65,535.
   ///
-  /// A truncated message keeps the records that fit, since some resolvers cannot ask again by TCP.
-  /// Additional records, and the name servers that are listed behind an answer, go all or not at
-  /// all, and their loss is no truncation (RFC 2181 §9).
+  /// A truncated message keeps the records that fit, since some resolvers cannot retry over TCP.
+  /// Additional records, and name servers that accompany an answer, are included completely or not
+  /// at all; omitting them does not count as truncation (RFC 2181 §9).
   public func encoded(bytesMax: Int = streamBytesMax) -> Bytes {
     precondition((512...Self.streamBytesMax).contains(bytesMax), "the sizes that DNS allows")
     var writer = MessageWriter(bytesMax: bytesMax - (edns == nil ? 0 : Self.ednsBytes))
@@ -38,11 +38,11 @@ private struct MessageWriter {
   let bytesMax: Int
   var octets: [UInt8] = []
   var isFull = false
-  /// The endings of the names that were written, for later names to point at. They are compared
-  /// with their case, which compression would otherwise change.
+  /// The suffixes of the names written so far, as targets of compression pointers. Comparison is
+  /// case-sensitive, so that compression preserves case.
   var suffixes: [(octets: ArraySlice<UInt8>, offset: UInt16)] = []
 
-  /// Bounds the search. The endings that recur are among the first.
+  /// Limits the search. Recurring suffixes are among the first ones written.
   private static let suffixesMax = 64
   private static let pointerMax = 0x3FFF
 

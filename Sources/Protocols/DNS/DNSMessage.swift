@@ -2,16 +2,16 @@
 public struct DNSMessage: Hashable, Sendable {
   public var id: UInt16
   public var flags: Flags
-  /// 0...15; an ordinary query has 0.
+  /// 0...15. A standard query has 0.
   public var opcode: UInt8 = 0
-  /// A message has at most one (RFC 9619).
+  /// A message has at most one question (RFC 9619).
   public var question: Question?
   public var answer = Answer(.noError)
   public var edns: EDNS?
 
   public static let streamBytesMax = 65_535
 
-  /// The single bits of the header.
+  /// The flag bits of the header.
   public struct Flags: OptionSet, Hashable, Sendable {
     public let rawValue: UInt16
 
@@ -29,7 +29,8 @@ public struct DNSMessage: Hashable, Sendable {
 
   /// The contents of the OPT record (RFC 6891), without its options.
   public struct EDNS: Hashable, Sendable {
-    /// The largest datagram that the sender takes. The default is fragmented on no usual path.
+    /// The largest datagram that the sender accepts. The default avoids fragmentation on common
+    /// paths.
     public var payloadBytes: UInt16 = 1232
     public var version: UInt8 = 0
     /// The DO bit of RFC 3225.
@@ -47,10 +48,10 @@ public struct DNSMessage: Hashable, Sendable {
     self.edns = edns
   }
 
-  /// The largest datagram that may respond to this query.
+  /// The maximum size of a UDP response to this query.
   public var datagramBytesMax: Int { min(max(Int(edns?.payloadBytes ?? 0), 512), 4096) }
 
-  /// Makes the response of a recursive server to this query.
+  /// Returns a recursive server's response to this query.
   public func response(_ answer: Answer) -> DNSMessage {
     var response = self
     response.flags.formIntersection([.recursionDesired, .checkingDisabled])
@@ -61,7 +62,7 @@ public struct DNSMessage: Hashable, Sendable {
   }
 }
 
-/// A name, and the type of records that is wanted of it.
+/// The question of a DNS query: a name and a record type.
 public struct Question: Hashable, Sendable {
   public var name: DomainName
   public var type: RecordType
@@ -75,7 +76,7 @@ public struct Question: Hashable, Sendable {
   }
 }
 
-/// The outcome of a question: a code and three sections of records.
+/// The result of a DNS query: a response code and three sections of records.
 public struct Answer: Hashable, Sendable {
   public var code: ResponseCode
   public var records: [ResourceRecord]
@@ -90,7 +91,7 @@ public struct Answer: Hashable, Sendable {
     self.authorities = authorities
   }
 
-  /// Tells whether the server has said something about the name, and not about itself.
+  /// Whether the code is a result for the name (NOERROR or NXDOMAIN) rather than a server error.
   public var isConclusive: Bool { code == .noError || code == .noSuchName }
 }
 

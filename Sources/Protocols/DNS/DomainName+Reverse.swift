@@ -1,14 +1,14 @@
 public import Base
 
-/// The names under which addresses are looked up.
+/// Names for reverse lookups.
 extension DomainName {
   /// The domain `in-addr.arpa` (RFC 1035 §3.5).
   public static let reverseIPv4 = DomainName(octets: Array("\u{7}in-addr\u{4}arpa".utf8))
   /// The domain `ip6.arpa` (RFC 3596 §2.5).
   public static let reverseIPv6 = DomainName(octets: Array("\u{3}ip6\u{4}arpa".utf8))
 
-  /// The addresses to which the name leads: 192.0.2.0/24 for `2.0.192.in-addr.arpa`, and 2001::/16
-  /// for `1.0.0.2.ip6.arpa`. The name of one address gives the range of that address alone.
+  /// The address range of a reverse name: 192.0.2.0/24 for `2.0.192.in-addr.arpa`, and 2001::/16
+  /// for `1.0.0.2.ip6.arpa`. The name of a single address gives a range with only that address.
   public var reversedRange: IPRange? {
     reversedRange(of: .v4, in: .reverseIPv4, labelBits: 8, radix: 10)
       ?? reversedRange(of: .v6, in: .reverseIPv6, labelBits: 4, radix: 16)
@@ -22,7 +22,7 @@ extension DomainName {
     guard length <= family.addressBits else { return nil }
     var prefix: UInt128 = 0
     for label in labels.reversed() {
-      // A number has one spelling, without a sign or leading zeros.
+      // Accepts only the canonical form, without a sign or leading zeros.
       guard let value = UInt8(label, radix: radix), value >> labelBits == 0,
         String(value, radix: radix) == label.lowercased()
       else { return nil }

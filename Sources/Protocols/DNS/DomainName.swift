@@ -1,12 +1,11 @@
-/// An absolute name in the DNS. It keeps the case of its letters, and ignores it when compared
-/// (RFC 4343).
+/// An absolute DNS name. Case is preserved, but ignored in comparisons (RFC 4343).
 public struct DomainName: Hashable, Sendable, CustomStringConvertible {
-  /// Each label behind its length, without the root's zero.
+  /// The length-prefixed labels, without the terminating zero.
   let octets: [UInt8]
-  /// The same in lower case. Lengths are below `A`, so they stay as they are.
+  /// `octets` in lower case. Length bytes are less than `A`, so they are unchanged.
   let folded: [UInt8]
 
-  /// RFC 1035 §2.3.4, less the root's zero.
+  /// The limit of RFC 1035 §2.3.4, excluding the terminating zero.
   static let octetsMax = 254
   static let labelOctetsMax = 63
 
@@ -20,8 +19,8 @@ public struct DomainName: Hashable, Sendable, CustomStringConvertible {
       ? octets.map { capitals.contains($0) ? $0 | 0x20 : $0 } : octets
   }
 
-  /// Reads labels with dots between them, and puts them in front of `domain`. A last dot is
-  /// optional. Returns nil for an empty label, and for a label or a name that is too long.
+  /// Parses dot-separated labels and prepends them to `domain`. A trailing dot is optional. Returns
+  /// nil if a label is empty, or if a label or the name is too long.
   public init?(_ text: String, in domain: DomainName = .root) {
     var labels = text.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
     if labels.count > 1, labels.last?.isEmpty == true { labels.removeLast() }
@@ -42,7 +41,7 @@ public struct DomainName: Hashable, Sendable, CustomStringConvertible {
 
   public var description: String { labels.joined(separator: ".") + "." }
 
-  /// Returns the labels in front of `domain`, or nil if the name lies outside of it.
+  /// Returns the labels before `domain`, or nil if the name is not in that domain.
   public func relativeName(in domain: DomainName) -> DomainName? {
     let cut = octets.count - domain.octets.count
     guard cut == octets.count || labelStarts.contains(cut), folded[cut...] == domain.folded[...]

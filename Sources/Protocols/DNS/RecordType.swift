@@ -20,8 +20,8 @@ public struct RecordType: Hashable, Sendable {
   public static let axfr = RecordType(252)
   public static let any = RecordType(255)
 
-  /// Says where the data of this type hold names that a sender may have compressed. The data of
-  /// all other types can be passed on unread (RFC 3597 §4).
+  /// The position of possibly compressed names in the record data of this type. The data of other
+  /// types can be forwarded without parsing (RFC 3597 §4).
   var nameLayout: (headOctets: Int, nameCount: Int) {
     switch number {
     case 2...5, 7...9, 12, 30, 39: (0, 1)  // NS, MD, MF, CNAME, MB, MG, MR, PTR, NXT, DNAME
@@ -33,6 +33,7 @@ public struct RecordType: Hashable, Sendable {
     }
   }
 
-  /// Receivers need to expect compressed data only in the types of RFC 1035.
+  /// Whether names in the record data may be compressed. Receivers must support this only for the
+  /// types of RFC 1035.
   var allowsCompression: Bool { number <= 16 }
 }

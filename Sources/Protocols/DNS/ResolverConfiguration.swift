@@ -7,7 +7,7 @@ public struct ResolverConfiguration: Hashable, Sendable {
   /// Each is a name, or `name:value`.
   public var options: [String]
 
-  /// Resolvers ignore what goes beyond these, or fail on it.
+  /// Resolvers ignore entries beyond these limits, or fail.
   private static let serversMax = 3
   private static let searchesMax = 32
   private static let searchBytesMax = 2048
@@ -32,12 +32,13 @@ public struct ResolverConfiguration: Hashable, Sendable {
     return lines.map { $0.joined(separator: " ") + "\n" }.joined()
   }
 
-  /// Whether a pod with a network of its own would reach none of the servers.
+  /// Whether all servers are loopback addresses, which a pod with its own network cannot reach.
   public var isLoopbackOnly: Bool {
     servers.allSatisfy { IPv4Address($0)?.isLoopback ?? ($0 == "::1") }
   }
 
-  /// Appends another's servers and domains, lets its options win, and keeps within the limits.
+  /// Appends the servers and search domains of `other`, up to the limits. The options of `other`
+  /// take precedence.
   public func merging(_ other: ResolverConfiguration) -> ResolverConfiguration {
     var merged = ResolverConfiguration(
       servers: Self.distinct(servers + other.servers, max: Self.serversMax),
@@ -58,7 +59,7 @@ public struct ResolverConfiguration: Hashable, Sendable {
 }
 
 extension ResolverConfiguration {
-  /// Reads a file as the C library does, which passes over lines that it does not know.
+  /// Parses a resolv.conf file. Like the C library, it skips unknown lines.
   public init(parsing text: String) {
     self.init()
     for line in text.split(whereSeparator: \.isNewline) {

@@ -1,6 +1,6 @@
 public import Base
 
-/// One statement about a name (RFC 1035 §3.2.1).
+/// A DNS resource record (RFC 1035 §3.2.1).
 public struct ResourceRecord: Hashable, Sendable {
   public var name: DomainName
   public var ttlSeconds: UInt32
@@ -16,8 +16,7 @@ public struct ResourceRecord: Hashable, Sendable {
   public var type: RecordType { data.type }
 }
 
-/// The data of a record of any type: some octets, the names that compression applies to, and the
-/// remaining octets.
+/// The data of a record of any type: leading octets, compressible names, and trailing octets.
 public struct RecordData: Hashable, Sendable {
   public let type: RecordType
   var head = Bytes()
@@ -28,7 +27,7 @@ public struct RecordData: Hashable, Sendable {
     Self(type: .a, tail: octets(of: [address.bits]))
   }
 
-  /// This is the address in a record of the type A or AAAA.
+  /// The address of an A or AAAA record.
   public var address: IPAddress? {
     type == .a || type == .aaaa ? IPAddress(octets: tail.array) : nil
   }
@@ -41,7 +40,7 @@ public struct RecordData: Hashable, Sendable {
   public static func cname(_ target: DomainName) -> Self { Self(type: .cname, names: [target]) }
   public static func ptr(_ target: DomainName) -> Self { Self(type: .ptr, names: [target]) }
 
-  /// Makes a record of one text, which has at most 255 bytes.
+  /// Creates TXT data with one string of at most 255 bytes.
   public static func txt(_ text: String) -> Self {
     Self(type: .txt, tail: Bytes([UInt8(text.utf8.count)] + text.utf8))
   }
@@ -57,13 +56,14 @@ public struct RecordData: Hashable, Sendable {
     return (target, UInt16(head[4]) << 8 | UInt16(head[5]))
   }
 
-  /// Describes a zone that nobody transfers, so its serial number and its timers are constants.
+  /// Creates SOA data for a zone that is never transferred, so its serial number and timers are
+  /// constants.
   public static func soa(server: DomainName, mailbox: DomainName, negativeSeconds: UInt32) -> Self {
     let numbers = octets(of: [1, 7200, 1800, 86400, negativeSeconds])
     return Self(type: .soa, names: [server, mailbox], tail: numbers)
   }
 
-  /// The time for which an SOA record lets "there is none" be cached (RFC 2308 §4).
+  /// The negative caching TTL of an SOA record (RFC 2308 §4).
   public var negativeSeconds: UInt32? {
     guard type == .soa, tail.count == 20 else { return nil }
     return (16..<20).reduce(0) { $0 << 8 | UInt32(tail[$1]) }

@@ -4,7 +4,7 @@ enum BlockFormat {
     case stored, fixedCodes, dynamicCodes
   }
 
-  /// A symbol that stands for `base` plus the number in the bits that follow it.
+  /// The values of a symbol: `base` plus the number in the following extra bits.
   struct SymbolRange {
     let base: Int
     let extraBits: Int
@@ -23,7 +23,8 @@ enum BlockFormat {
   }
   static let fixedDistanceLengths = [Int](repeating: 5, count: 32)
 
-  // The tables of §3.2.5 are regular: each extra bit serves four lengths, or two distances.
+  // The tables of §3.2.5 are regular: each number of extra bits is used by four length symbols or
+  // two distance symbols.
 
   static func lengths(ofSymbol symbol: Int) -> SymbolRange {
     if symbol == literalSymbolCount - 1 { return SymbolRange(base: matchBytesMax, extraBits: 0) }

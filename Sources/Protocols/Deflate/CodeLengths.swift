@@ -1,4 +1,5 @@
-/// The lengths of a block's own two codes, as the block's head spells them (RFC 1951 §3.2.7).
+/// The lengths of a block's two dynamic Huffman codes, as encoded in the block header (RFC 1951
+/// §3.2.7).
 struct CodeLengths {
   let literals: [Int]
   let distances: [Int]
@@ -8,7 +9,7 @@ struct CodeLengths {
   private static let fewZeros = 17
   private static let manyZeros = 18
 
-  /// Says how many lengths a symbol stands for.
+  /// Returns the range of repeat counts that a symbol encodes.
   private static func repeatRange(_ symbol: Int) -> BlockFormat.SymbolRange {
     switch symbol {
     case repeatLast: BlockFormat.SymbolRange(base: 3, extraBits: 2)
@@ -55,7 +56,8 @@ struct CodeLengths {
     }
   }
 
-  /// Only zeros are gathered: runs of other lengths would save a few bytes of a block.
+  /// The run-length encoded lengths. Only zeros are combined, because other runs would save only a
+  /// few bytes per block.
   private var runs: [(symbol: Int, count: Int)] {
     var rest = (literals + distances)[...]
     var runs: [(symbol: Int, count: Int)] = []

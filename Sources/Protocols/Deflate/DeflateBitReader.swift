@@ -1,18 +1,18 @@
 import Base
 
-/// Reads bits, the lowest of each byte first (RFC 1951 §3.1.1), from input that comes in parts.
+/// Reads bits from incremental input, least significant bit of each byte first (RFC 1951 §3.1.1).
 ///
-/// A read beyond the input throws `truncated`. When more is appended, reading goes on from the last
-/// `commit`, so that a decoder needs no states within a symbol or a header.
+/// Reading past the input throws `truncated`. After more input is appended, reading resumes at the
+/// last `commit`, so a decoder needs no state within a symbol or a header.
 struct DeflateBitReader: Sendable {
   private var bytes: [UInt8] = []
   private var bitOffset = 0
   private var committedBitOffset = 0
 
-  /// Whole bytes that have not been read.
+  /// The number of complete bytes not read yet.
   var remainingBytes: Int { bytes.count - (bitOffset + 7) >> 3 }
 
-  /// Bytes that will be read again.
+  /// The number of bytes from the last commit to the end of the input.
   var uncommittedBytes: Int { bytes.count - committedBitOffset >> 3 }
 
   mutating func append(_ more: Bytes) {
@@ -47,7 +47,7 @@ struct DeflateBitReader: Sendable {
 
   mutating func skipToByte() { bitOffset = (bitOffset + 7) & ~7 }
 
-  /// Reads whole bytes, from the next border between bytes on.
+  /// Skips to the next byte boundary and reads `count` bytes.
   mutating func readBytes(_ count: Int) throws(InflateError) -> ArraySlice<UInt8> {
     skipToByte()
     let first = bitOffset >> 3

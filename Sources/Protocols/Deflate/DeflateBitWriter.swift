@@ -1,6 +1,6 @@
-/// Writes bits, the lowest of each byte first (RFC 1951 §3.1.1).
+/// Writes bits, least significant bit of each byte first (RFC 1951 §3.1.1).
 struct DeflateBitWriter {
-  /// The bytes that are full.
+  /// The completed bytes.
   private(set) var bytes: [UInt8] = []
   private var pending = 0
   private var pendingCount = 0
@@ -17,7 +17,7 @@ struct DeflateBitWriter {
 
   mutating func padToByte() { write(0, bits: -pendingCount & 7) }
 
-  /// Writes whole bytes, from the next border between bytes on.
+  /// Pads to the next byte boundary and writes the bytes.
   mutating func write(bytes more: ArraySlice<UInt8>) {
     padToByte()
     bytes += more

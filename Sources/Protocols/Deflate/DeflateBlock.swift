@@ -1,4 +1,4 @@
-/// One block on its way out, written as whichever of the three kinds is shortest (RFC 1951 §3.2.3).
+/// A DEFLATE block to encode, using the shortest of the three block types (RFC 1951 §3.2.3).
 struct DeflateBlock {
   private let bytes: ArraySlice<UInt8>
   private let tokens: [BlockToken]
@@ -8,7 +8,7 @@ struct DeflateBlock {
 
   private typealias Codes = (literals: PrefixCode, distances: PrefixCode)
 
-  /// A stored block can hold no more.
+  /// The maximum size of a stored block.
   static let bytesMax = 0xFFFF
 
   private static let fixedCodes: Codes = (
@@ -34,7 +34,7 @@ struct DeflateBlock {
     }
   }
 
-  /// Writes the block as one that others follow.
+  /// Writes the block as a non-final block.
   func write(to output: inout DeflateBitWriter) {
     let dynamicCodes: Codes = (
       PrefixCode(counts: literalCounts), PrefixCode(counts: distanceCounts)

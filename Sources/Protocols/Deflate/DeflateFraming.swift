@@ -2,10 +2,10 @@ public import Base
 
 /// The header and the trailer around compressed blocks.
 public enum DeflateFraming: Hashable, Sendable {
-  /// The blocks stand alone (RFC 1951).
+  /// No header or trailer (RFC 1951).
   case raw
-  /// The zlib format (RFC 1950). Both sides may agree on a dictionary, which matches refer to as if
-  /// it had been sent first.
+  /// The zlib format (RFC 1950), with an optional preset dictionary that matches can reference as
+  /// if it preceded the data.
   case zlib(dictionary: Bytes = Bytes())
   /// The gzip format (RFC 1952).
   case gzip
@@ -42,7 +42,7 @@ public enum DeflateFraming: Hashable, Sendable {
     return checksum.trailer
   }
 
-  /// Reads a header and returns the dictionary that the stream begins with, if any.
+  /// Reads a header and returns the preset dictionary, which may be empty.
   func readHeader(_ input: inout DeflateBitReader) throws(InflateError) -> [UInt8] {
     switch self {
     case .raw: return []

@@ -1,10 +1,10 @@
 public import Base
 
-/// Compresses one stream (RFC 1951) part by part. It keeps 32 KiB between the parts.
+/// Compresses a stream incrementally (RFC 1951). Retains 32 KiB of input between calls.
 public struct Deflater: Sendable {
-  /// Empty once it is written.
+  /// The header, or empty after it has been written.
   private var header: [UInt8]
-  /// The latest input, which matches may refer to.
+  /// The most recent input, which matches may reference.
   private var window: [UInt8]
   private var checksum: StreamChecksum
   private var hasEnded = false
@@ -15,8 +15,8 @@ public struct Deflater: Sendable {
     checksum = StreamChecksum(framing)
   }
 
-  /// Compresses the next part. A reader who has all output so far can restore all input so far, as
-  /// with zlib's `Z_SYNC_FLUSH`.
+  /// Compresses the next part. The output so far is enough to restore all input so far, as with
+  /// zlib's `Z_SYNC_FLUSH`.
   public mutating func deflate(_ part: Bytes, isLast: Bool) -> Bytes {
     precondition(!hasEnded, "nothing follows a stream's last part")
     hasEnded = isLast
@@ -30,7 +30,7 @@ public struct Deflater: Sendable {
       let range = start..<min(start + DeflateBlock.bytesMax, bytes.count)
       DeflateBlock(bytes[range], tokens: finder.tokens(of: range)).write(to: &output)
     }
-    // An empty stored block ends at a border between bytes, so no bit stays behind.
+    // An empty stored block ends on a byte boundary, so no bits remain buffered.
     DeflateBlock.writeStored([], isLast: isLast, to: &output)
     if isLast { output.write(bytes: checksum.trailer[...]) }
     window = Array(bytes.suffix(BlockFormat.windowBytes))

@@ -1,4 +1,4 @@
-/// The ways in which compressed bytes cannot be read.
+/// An error in decompressing a stream.
 public enum InflateError: Error, Hashable, Sendable, CustomStringConvertible {
   case badHeader
   case dictionaryMismatch

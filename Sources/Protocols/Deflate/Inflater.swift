@@ -2,14 +2,14 @@ public import Base
 
 // header ─▶ blockHead ─▶ stored | coded ─last block─▶ trailer ─▶ ended
 //   ▲           ▲──────────────┘                                   │
-//   └────────────────────── a further member of gzip ──────────────┘
+//   └────────────────────── another gzip member ───────────────────┘
 
-/// Decompresses one stream (RFC 1951), however its bytes are cut.
+/// Decompresses a stream incrementally (RFC 1951). The input may be split at any byte.
 public struct Inflater: Sendable {
   private let framing: DeflateFraming
   private var state = State.header
   private var input = DeflateBitReader()
-  /// Earlier output that matches may refer to, and behind it the output of the present step.
+  /// Earlier output that matches may reference, followed by the output of the current step.
   private var window: [UInt8] = []
   private var checksum: StreamChecksum
   private var isLastBlock = false
@@ -24,7 +24,7 @@ public struct Inflater: Sendable {
     case failed(InflateError)
   }
 
-  /// Bounds a gzip header, whose texts have no length.
+  /// Limits the size of a gzip header, whose strings have no length prefix.
   private static let bufferedBytesMax = 128 << 10
 
   private static let fixedCodes = State.coded(
@@ -36,7 +36,7 @@ public struct Inflater: Sendable {
     checksum = StreamChecksum(framing)
   }
 
-  /// Decompresses a whole stream that holds at most `bytesMax` bytes.
+  /// Decompresses a complete stream to at most `bytesMax` bytes.
   public static func inflate(
     _ bytes: Bytes, _ framing: DeflateFraming, bytesMax: Int
   ) throws(InflateError) -> Bytes {
@@ -46,15 +46,15 @@ public struct Inflater: Sendable {
     return output
   }
 
-  /// Whether the stream is whole and its checksum was right.
+  /// Whether the stream is complete and its checksum is valid.
   public var isAtEnd: Bool {
     if case .ended = state { true } else { false }
   }
 
-  /// Takes the next part of the stream and returns all that it makes known.
+  /// Decompresses the next part of the stream and returns all output that is available.
   ///
-  /// More output than `bytesMax` is an error, found before the memory is taken. After an error
-  /// every call throws it again.
+  /// Throws if the output would exceed `bytesMax`, before allocating the memory. After an error,
+  /// every call throws that error again.
   public mutating func inflate(_ bytes: Bytes, bytesMax: Int) throws(InflateError) -> Bytes {
     if case .failed(let error) = state { throw error }
     input.append(bytes)
@@ -65,7 +65,7 @@ public struct Inflater: Sendable {
         input.commit()
       }
     } catch .truncated where input.uncommittedBytes <= Self.bufferedBytesMax {
-      // The rest comes with the next call.
+      // Wait for more input.
     } catch {
       let failure = error == .truncated ? .badHeader : error
       state = .failed(failure)
@@ -91,7 +91,7 @@ public struct Inflater: Sendable {
       emitOutput(from: start, into: &output)
       state = count == remaining ? stateAfterBlock : .stored(remaining: remaining - count)
     case .coded(let literals, let distances):
-      // Symbols count that were read before the input ran out.
+      // Emit the symbols that were decoded even if the input runs out.
       defer { emitOutput(from: start, into: &output) }
       try readSymbols(literals: literals, distances: distances, outputLimit: outputLimit)
       state = stateAfterBlock
@@ -154,7 +154,7 @@ public struct Inflater: Sendable {
       let distance = try read(BlockFormat.distances(ofSymbol: distanceSymbol))
       guard distance <= window.count else { throw .distanceTooFar }
       guard window.count - start + length <= outputLimit else { throw .outputTooLarge }
-      // Byte by byte, as a match may reach into what it writes.
+      // Copy byte by byte, because a match may overlap its own output.
       for _ in 0..<length { window.append(window[window.count - distance]) }
     }
   }

@@ -1,18 +1,18 @@
-/// A piece of a block: a byte, or a repetition of earlier ones.
+/// A literal byte or a back-reference to earlier bytes.
 enum BlockToken {
   case literal(UInt8)
   case match(length: UInt16, distance: UInt16)
 }
 
-/// Finds repetitions by chains of places whose next four bytes hash alike (RFC 1951 §4).
+/// Finds repeated strings using hash chains of four-byte sequences (RFC 1951 §4).
 ///
-/// It takes the longest of a few candidates at once, for answers are compressed while a client
+/// Greedily picks the longest of a few candidates, because responses are compressed while a client
 /// waits.
 struct MatchFinder {
   private let bytes: [UInt8]
-  /// The latest place of each hash.
+  /// The most recent position of each hash.
   private var chainHeads = [Int](repeating: noPosition, count: 1 << hashBits)
-  /// For each place within the window, the one before it with the same hash.
+  /// For each position in the window, the previous position with the same hash.
   private var previousPositions: [Int]
 
   private static let hashBits = 14
@@ -20,7 +20,7 @@ struct MatchFinder {
   private static let candidatesMax = 4
   private static let noPosition = -BlockFormat.windowBytes
 
-  /// The first `knownCount` bytes are those that the reader has already.
+  /// The first `knownCount` bytes are history that the decompressor already has.
   init(_ bytes: [UInt8], knownCount: Int) {
     self.bytes = bytes
     previousPositions = [Int](
@@ -28,13 +28,14 @@ struct MatchFinder {
     for position in 0..<knownCount { insertIntoChain(position) }
   }
 
-  /// Spells the next bytes; each range begins where the last one ended.
+  /// Returns the tokens for a range of bytes. Each range must start where the previous one ended.
   mutating func tokens(of range: Range<Int>) -> [BlockToken] {
     var tokens: [BlockToken] = []
     var position = range.lowerBound
     while position < range.upperBound {
       let lengthMax = min(BlockFormat.matchBytesMax, range.upperBound - position)
-      // As an argument of the next call it would change a shared `self`, and copy both tables.
+      // Inlining this call as an argument of the next would mutate a shared `self` and copy both
+      // tables.
       let first = insertIntoChain(position)
       let (length, distance) = longestMatch(at: position, first: first, upTo: lengthMax)
       guard length >= Self.hashedBytes else {
@@ -49,7 +50,7 @@ struct MatchFinder {
     return tokens
   }
 
-  /// Puts a place at the head of its chain and returns the former head.
+  /// Inserts a position at the head of its chain and returns the previous head.
   @discardableResult
   private mutating func insertIntoChain(_ position: Int) -> Int {
     guard position + Self.hashedBytes <= bytes.count else { return Self.noPosition }

@@ -1,10 +1,10 @@
 import Base
 
-/// A canonical Huffman code (RFC 1951 §3.2.2), which its symbols' lengths define.
+/// A canonical Huffman code (RFC 1951 §3.2.2), defined by the code lengths of its symbols.
 struct PrefixCode: Sendable {
-  /// Bits of each symbol; 0 for a symbol that does not occur.
+  /// The code length of each symbol in bits; 0 for an unused symbol.
   let lengths: [Int]
-  /// The bits of each symbol, the first one lowest.
+  /// The code word of each symbol, with its first bit in the least significant position.
   let codeWords: [Int]
 
   init(lengths: [Int]) {
@@ -23,21 +23,22 @@ struct PrefixCode: Sendable {
     self.codeWords = codeWords
   }
 
-  /// Makes a code that is short for symbols that occur so often.
+  /// Builds a Huffman code for the given symbol frequencies.
   init(counts: [Int], bitsMax: Int = BlockFormat.codeBitsMax) {
     var weights = counts
-    // A complete code has two symbols, and some decoders take no other.
+    // A complete code has at least two symbols, and some decoders reject incomplete codes.
     for symbol in 0..<2 where weights.count(where: { $0 > 0 }) < 2 { weights[symbol] += 1 }
     var lengths = Self.depths(weights)
     while lengths.contains(where: { $0 > bitsMax }) {
-      // Weights that are more alike make a flatter tree.
+      // More uniform weights give a flatter tree.
       weights = weights.map { ($0 + 1) / 2 }
       lengths = Self.depths(weights)
     }
     self.init(lengths: lengths)
   }
 
-  /// Builds Huffman's tree from two queues: the sorted leaves, and the inner nodes as they arise.
+  /// Returns each symbol's depth in the Huffman tree. Uses two queues: the sorted leaves, and the
+  /// inner nodes in order of creation.
   private static func depths(_ weights: [Int]) -> [Int] {
     let leaves = weights.indices.filter { weights[$0] > 0 }.sorted { weights[$0] < weights[$1] }
     var nodes = leaves.map { weights[$0] }
@@ -61,7 +62,7 @@ struct PrefixCode: Sendable {
     return lengths
   }
 
-  /// Counts the bits that symbols take which occur so often.
+  /// Returns the encoded size in bits for the given symbol frequencies.
   func bits(for counts: [Int]) -> Int { zip(counts, lengths).reduce(0) { $0 + $1.0 * $1.1 } }
 
   func write(_ symbol: Int, to output: inout DeflateBitWriter) {

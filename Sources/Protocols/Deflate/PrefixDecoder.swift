@@ -1,8 +1,8 @@
-/// Reads the symbols of a `PrefixCode`: short ones by one look-up, long ones bit by bit.
+/// Decodes the symbols of a `PrefixCode`: short codes with a table lookup, long codes bit by bit.
 struct PrefixDecoder: Sendable {
-  /// The symbol that the next bits begin with; its length is 0 where it is a longer one.
+  /// Maps the next bits to a symbol. The length is 0 if the code is too long for the table.
   private var table = [(symbol: Int16, length: Int16)](repeating: (0, 0), count: 1 << tableBits)
-  /// The symbols of each length, in the order of their words.
+  /// The symbols of each code length, ordered by code word.
   private var symbols = [[Int]](repeating: [], count: BlockFormat.codeBitsMax + 1)
 
   private static let tableBits = 10
@@ -17,7 +17,7 @@ struct PrefixDecoder: Sendable {
     }
   }
 
-  /// Takes lengths that a peer sent, which may ask for more words than there are.
+  /// Creates a decoder from untrusted code lengths. Throws if they oversubscribe the code space.
   init(checking lengths: [Int]) throws(InflateError) {
     let codeSpace = 1 << BlockFormat.codeBitsMax
     guard lengths.reduce(0, { $1 == 0 ? $0 : $0 + codeSpace >> $1 }) <= codeSpace else {

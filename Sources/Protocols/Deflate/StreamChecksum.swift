@@ -1,6 +1,6 @@
 import Base
 
-/// The running checksum of uncompressed bytes, as a framing's trailer holds it.
+/// The running checksum of the uncompressed bytes, for the zlib or gzip trailer.
 enum StreamChecksum: Sendable {
   case none
   /// RFC 1950 §8.2.

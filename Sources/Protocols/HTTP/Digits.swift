@@ -1,6 +1,6 @@
 import Base
 
-/// The number that `text` writes in decimal digits only, or nil: no sign, no space, no overflow.
+/// Parses decimal digits. Returns nil for a sign, a space or an overflow.
 func decimal(_ text: Bytes) -> UInt64? {
   guard !text.isEmpty else { return nil }
   var value: UInt64 = 0

@@ -1,6 +1,6 @@
 public import Base
 
-/// Names and values that every request meets, made once: a literal allocates at each use.
+/// Common header names and values, allocated once because a literal allocates on each use.
 public enum FieldName {
   public static let method = Bytes(":method")
   public static let scheme = Bytes(":scheme")

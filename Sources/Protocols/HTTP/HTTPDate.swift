@@ -1,7 +1,8 @@
 public import Base
 
 extension WallTime {
-  /// As header fields have it (RFC 9110 §5.6.7, IMF-fixdate): `Sun, 06 Nov 1994 08:49:37 GMT`.
+  /// The time in the format of HTTP headers (RFC 9110 §5.6.7, IMF-fixdate): `Sun, 06 Nov 1994
+  /// 08:49:37 GMT`.
   public var httpDate: Bytes {
     let civil = CivilTime(self)
     // The first of January 1970 was a Thursday.

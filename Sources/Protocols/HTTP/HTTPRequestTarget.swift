@@ -1,15 +1,15 @@
 public import Base
 
-/// What a request is about, read from its target in any of the forms of RFC 9112 §3.2.
+/// The target of an HTTP request, parsed from any form of RFC 9112 §3.2.
 public struct HTTPRequestTarget: Hashable, Sendable {
-  /// `/path?query`; `*` where the request is about the server as a whole (`OPTIONS *`); of CONNECT
-  /// what the client wrote.
+  /// `/path?query`, `*` for a server-wide request (`OPTIONS *`), or the unmodified target of
+  /// CONNECT.
   public let path: Bytes
-  /// Host and port of an absolute-form target, `http://host:port/path`: they count, and `Host` does
-  /// not. Nil in the other forms.
+  /// The host and port of an absolute-form target (`http://host:port/path`), which override `Host`.
+  /// Nil for the other forms.
   public let authority: Bytes?
 
-  /// Nil where `text` is no target for `method`: the answer is 400.
+  /// Returns nil if `text` is not a valid target for `method`. The server should respond with 400.
   public init?(_ text: Bytes, method: Bytes) {
     if text.count > 0 && text[0] == Self.slash || method == "CONNECT" {
       path = text
@@ -25,7 +25,7 @@ public struct HTTPRequestTarget: Hashable, Sendable {
     guard let start = Self.authorityOffset(text) else { return nil }
     let rest = text.dropFirst(start)
     let end = rest.firstOffset { $0 == Self.slash || $0 == UInt8(ascii: "?") } ?? rest.count
-    // What stands before an "@" is for clients only (RFC 9110 §4.2.4).
+    // The user information before "@" is for clients only (RFC 9110 §4.2.4).
     let rawAuthority = rest.prefix(end)
     var host = 0
     for offset in 0..<rawAuthority.count where rawAuthority[offset] == UInt8(ascii: "@") {
@@ -35,7 +35,7 @@ public struct HTTPRequestTarget: Hashable, Sendable {
     authority = rawAuthority.dropFirst(host)
     let target = rest.dropFirst(end)
     if target.isEmpty {
-      // RFC 9112 §3.2.4: without a path, OPTIONS is about the server.
+      // RFC 9112 §3.2.4: OPTIONS without a path refers to the whole server.
       path = method == Self.options ? Self.asterisk : Self.root
     } else if target[0] == Self.slash {
       path = target
@@ -52,7 +52,7 @@ public struct HTTPRequestTarget: Hashable, Sendable {
   private static let asterisk = Bytes("*")
   private static let options = Bytes("OPTIONS")
 
-  /// Behind `scheme://` (RFC 3986 §3.1); nil where the text does not begin so.
+  /// Returns the offset after `scheme://` (RFC 3986 §3.1), or nil if the text has no such prefix.
   private static func authorityOffset(_ text: Bytes) -> Int? {
     guard let colon = text.firstOffset(where: { $0 == UInt8(ascii: ":") }), colon > 0,
       colon + 2 < text.count, text[colon + 1] == slash, text[colon + 2] == slash

@@ -1,7 +1,8 @@
 public import Base
 
 extension HeaderFields {
-  /// Returns the members of a list that commas or further lines divide (RFC 9110 §5.6.1).
+  /// Returns the elements of a list field, which may be comma-separated or repeated (RFC 9110
+  /// §5.6.1).
   public func list(_ name: Bytes) -> [String] {
     values(of: name)
       .flatMap { $0.array.split(separator: UInt8(ascii: ",")) }

@@ -38,7 +38,7 @@ public struct HeaderFields: Hashable, Sendable {
   /// The first value under `name`, which must be lower case.
   @inlinable
   public subscript(name: Bytes) -> Bytes? {
-    // By position and length first: a field that is copied out costs two retains.
+    // Use indices and compare lengths first, because copying a field costs two retains.
     for position in fields.indices where fields[position].name.count == name.count {
       if fields[position].name == name { return fields[position].value }
     }
@@ -52,13 +52,14 @@ public struct HeaderFields: Hashable, Sendable {
     return values
   }
 
-  /// Whether some name begins so; `prefix` must be lower case.
+  /// Whether any field name starts with `prefix`, which must be lower case.
   public func hasName(startingWith prefix: Bytes) -> Bool {
     for field in fields where field.name.hasPrefix(prefix) { return true }
     return false
   }
 
-  /// Size as SETTINGS_MAX_HEADER_LIST_SIZE counts it (RFC 9113 §6.5.2): 32 bytes on top per field.
+  /// The size as defined for SETTINGS_MAX_HEADER_LIST_SIZE (RFC 9113 §6.5.2), with 32 bytes of
+  /// overhead per field.
   public var listBytes: Int {
     fields.reduce(0) { $0 + $1.name.count + $1.value.count + 32 }
   }

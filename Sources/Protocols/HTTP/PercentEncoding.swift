@@ -1,6 +1,6 @@
-/// Spells any text with the characters that a URL allows (RFC 3986 §2.1).
+/// Percent-encoding of text for URLs (RFC 3986 §2.1).
 public enum PercentEncoding {
-  /// Leaves only the unreserved characters as they are (§2.3).
+  /// Encodes all characters except the unreserved ones (§2.3).
   public static func encoded(_ text: String) -> String {
     var encoded = ""
     for byte in text.utf8 {
@@ -13,7 +13,7 @@ public enum PercentEncoding {
     return encoded
   }
 
-  /// Returns nil where the bytes are no percent-encoding of UTF-8.
+  /// Returns nil if the bytes are not valid percent-encoded UTF-8.
   public static func decoded(_ bytes: ArraySlice<UInt8>, plusIsSpace: Bool) -> String? {
     var position = bytes.startIndex
     while position < bytes.endIndex, isPlain(bytes[position], plusIsSpace) { position += 1 }
@@ -40,7 +40,7 @@ public enum PercentEncoding {
     return String(validating: decoded, as: UTF8.self)
   }
 
-  /// Whether the byte stands for itself.
+  /// Whether the byte needs no decoding.
   private static func isPlain(_ byte: UInt8, _ plusIsSpace: Bool) -> Bool {
     byte != UInt8(ascii: "%") && byte < 0x80 && !(plusIsSpace && byte == UInt8(ascii: "+"))
   }

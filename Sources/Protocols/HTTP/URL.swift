@@ -1,34 +1,33 @@
 import Base
 
-/// Why a text is no URL that we dial.
+/// An error in parsing a URL.
 public enum URLError: Error, Equatable, Sendable {
   case missingScheme
   case missingHost
   case badHost
   case badPort
-  /// User names and passwords in URLs are refused: they end in logs.
+  /// User names and passwords in URLs are rejected, because they would end up in logs.
   case hasUserInformation
-  /// A space, a control character or one beyond ASCII.
+  /// A space, a control character or a non-ASCII character.
   case badCharacter(offset: Int)
 }
 
 /// An absolute URL with an authority (RFC 3986 §3): `scheme://host:port/path?query`.
 ///
-/// Fragments are dropped. Nothing is percent-decoded or normalised but the case of scheme and host.
+/// Fragments are dropped. The scheme and host are lowercased; nothing else is normalized or
+/// percent-decoded.
 public struct URL: Hashable, Sendable {
-  /// Lower case.
+  /// The scheme, in lower case.
   public let scheme: String
-  /// Lower case; an IPv6 address without its brackets.
+  /// The host, in lower case. An IPv6 address has no brackets.
   public let host: String
   public let port: UInt16?
-  /// Empty, or from the first "/" on.
+  /// The path. It is empty or starts with "/".
   public let path: String
-  /// What follows "?", without it.
+  /// The query, without the leading "?".
   public let query: String?
 
-  /// Reads a URL from text.
-  ///
-  /// Throws `URLError` where `text` is none.
+  /// Parses a URL.
   public init(_ text: String) throws(URLError) {
     let bytes = Array(text.utf8)
     if let offset = bytes.firstIndex(where: { !(0x21...0x7E).contains($0) }) {
@@ -50,19 +49,19 @@ public struct URL: Hashable, Sendable {
     }
   }
 
-  /// The port, or the scheme's own: 80 for http, 443 for https; nil for others.
+  /// The port, or the scheme's default: 80 for http, 443 for https, and nil for other schemes.
   public var effectivePort: UInt16? {
     if let port { return port }
     return scheme == "http" ? 80 : scheme == "https" ? 443 : nil
   }
 
-  /// Host and port as `:authority` and `Host` carry them.
+  /// The host and port, as used in `:authority` and `Host`.
   public var authority: String {
     let name = host.contains(":") ? "[\(host)]" : host
     return port.map { "\(name):\($0)" } ?? name
   }
 
-  /// Path and query as a request line carries them.
+  /// The path and query, as used in a request line.
   public var target: String {
     (path.isEmpty ? "/" : path) + (query.map { "?" + $0 } ?? "")
   }

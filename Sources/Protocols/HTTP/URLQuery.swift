@@ -1,5 +1,5 @@
-/// The parameters behind the question mark of a URL, in their order. A `+` is read as a space, as
-/// forms and Go's `url.ParseQuery` have it.
+/// The query parameters of a URL, in order. A `+` is decoded as a space, as in HTML forms and Go's
+/// `url.ParseQuery`.
 public struct URLQuery: Hashable, Sendable {
   private var parameters: [Parameter] = []
 
@@ -10,7 +10,7 @@ public struct URLQuery: Hashable, Sendable {
 
   public init() {}
 
-  /// Returns nil where a name or a value is no percent-encoding of UTF-8.
+  /// Returns nil if a name or value is not valid percent-encoded UTF-8.
   public init?(_ bytes: ArraySlice<UInt8>) {
     for pair in bytes.split(separator: UInt8(ascii: "&")) {
       let sign = pair.firstIndex(of: UInt8(ascii: "=")) ?? pair.endIndex
@@ -25,7 +25,7 @@ public struct URLQuery: Hashable, Sendable {
     parameters.append(Parameter(name: name, value: value))
   }
 
-  /// The first value of a parameter; nil where the query does not have it.
+  /// Returns the first value of a parameter, or nil if it is absent.
   public subscript(name: String) -> String? {
     parameters.first { $0.name == name }?.value
   }
@@ -35,7 +35,7 @@ public struct URLQuery: Hashable, Sendable {
     parameters.filter { $0.name == name }.map(\.value)
   }
 
-  /// The query from its question mark on; empty without parameters.
+  /// The encoded query, including the leading "?". Empty if there are no parameters.
   public var encoded: String {
     let pairs = parameters.map {
       PercentEncoding.encoded($0.name) + "=" + PercentEncoding.encoded($0.value)

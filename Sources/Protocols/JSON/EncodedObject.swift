@@ -2,8 +2,8 @@ import Base
 
 /// A JSON object that is held as its text, and parsed when a member is first read.
 ///
-/// Most readers of an API object never look at most of it. Such parts are compared and written as
-/// bytes, and a process holds each distinct one once; see `SharedSubtrees`.
+/// Most of an API object is never read. Unread parts are compared and written as bytes, and a
+/// process stores each distinct part only once; see `SharedSubtrees`.
 final class EncodedObject: Sendable {
   let text: Bytes
   /// Whether the compact style writes the object exactly as `text`.
@@ -58,7 +58,7 @@ extension JSONObject {
 
   /// Returns whether the object has a member with this name.
   public func contains(_ name: String) -> Bool {
-    // Compact text spells each name in one way only.
+    // Compact text has exactly one encoding for each name.
     if let text = compactText, !text.contains(Bytes(JSONValue.string(name).text())) { return false }
     return self[name] != nil
   }

@@ -1,17 +1,17 @@
 import Base
 
 extension JSONValue {
-  /// The value as Go's encoding/json writes it once it has been decoded into maps: members in the
-  /// order of their names' bytes, numbers as float64 where they are no whole ones of 64 bits, and
-  /// escapes for what means something in HTML and JavaScript.
+  /// The value as Go's encoding/json writes it after decoding into maps: members sorted by the
+  /// bytes of their names, numbers as float64 unless they are 64-bit integers, and HTML and
+  /// JavaScript special characters escaped.
   public var goJSON: String { inGoOrder.goEscapedText }
 
-  /// The value's text with those escapes alone: members and numbers as they stand.
+  /// The value's text with only Go's escaping applied. Member order and numbers are unchanged.
   public var goEscapedText: String {
     var text = ByteBuffer()
     write(into: &text)
     var escaped = ByteBuffer()
-    // These characters stand nowhere in JSON but within its strings.
+    // In JSON, these characters occur only inside strings.
     var rest = text.take().array[...]
     while let position = rest.firstIndex(where: { Self.mayNeedGoEscape($0) }) {
       escaped.write(Array(rest[..<position]))
@@ -42,14 +42,15 @@ extension JSONValue {
       || byte == 0xE2
   }
 
-  /// What stands for the character that begins `bytes`, and how many bytes that has.
+  /// Returns the output for the character at the start of `bytes`, and that character's length in
+  /// bytes.
   private static func goEscape(_ bytes: ArraySlice<UInt8>) -> (String, length: Int) {
     switch bytes.first {
     case UInt8(ascii: "<"): ("\\u003c", 1)
     case UInt8(ascii: ">"): ("\\u003e", 1)
     case UInt8(ascii: "&"): ("\\u0026", 1)
     default:
-      // U+2028 and U+2029 end a line in JavaScript; other characters begin with this byte too.
+      // U+2028 and U+2029 end a line in JavaScript. Other characters start with this byte too.
       switch bytes.prefix(3) {
       case [0xE2, 0x80, 0xA8]: ("\\u2028", 3)
       case [0xE2, 0x80, 0xA9]: ("\\u2029", 3)

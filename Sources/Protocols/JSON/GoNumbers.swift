@@ -1,9 +1,10 @@
 import Base
 
-/// How Go's strconv and encoding/json write numbers, to the byte: other programs compare such
-/// texts.
+/// Formats numbers exactly as Go's strconv and encoding/json do, because other programs compare the
+/// text.
 enum GoNumber {
-  /// encoding/json's float64: without an exponent from 1e-6 up to 1e21 (encode.go floatEncoder).
+  /// Formats a float64 as encoding/json does: without an exponent from 1e-6 up to 1e21 (encode.go
+  /// floatEncoder).
   static func jsonText(_ number: Double) -> String {
     let decimal = Decimal(number.magnitude.description)
     let magnitude =
@@ -12,7 +13,7 @@ enum GoNumber {
     return (number.sign == .minus ? "-" : "") + magnitude
   }
 
-  /// `%g` of a float32, which is how kubectl's YAML reader turns a number into a key.
+  /// Formats a number as `%g` of a float32, as kubectl's YAML parser does for numeric keys.
   static func keyText(_ number: Double) -> String {
     let narrow = Float(number)
     guard narrow.isFinite else { return narrow > 0 ? ".inf" : narrow < 0 ? "-.inf" : ".nan" }
@@ -23,12 +24,13 @@ enum GoNumber {
     return (narrow.sign == .minus ? "-" : "") + magnitude
   }
 
-  /// The shortest digits that mean a number: 0.DIGITS times ten to the power of `pointPosition`.
+  /// The shortest decimal representation of a number: 0.DIGITS times ten to the power of
+  /// `pointPosition`.
   private struct Decimal {
     let digits: String
     let pointPosition: Int
 
-    /// `text` is what Swift prints for a finite number that is not negative.
+    /// `text` is Swift's description of a finite, non-negative number.
     init(_ text: String) {
       let parts = text.split(byte: "e", omittingEmptySubsequences: false)
       let exponent = parts.count > 1 ? Int(parts[1]) ?? 0 : 0
@@ -62,15 +64,15 @@ enum GoNumber {
 }
 
 extension JSONNumber {
-  /// A float as Go writes it; nil for infinities and NaN, which JSON cannot write.
+  /// Formats a float as Go does. Returns nil for infinities and NaN, which JSON cannot represent.
   init?(go number: Double) {
     guard number.isFinite else { return nil }
     let text = GoNumber.jsonText(number)
     self.init(checked: text == "-0" ? "0" : text)
   }
 
-  /// As Go decodes a number into an untyped value and writes it again: whole ones of 64 bits as
-  /// they are, all others as float64.
+  /// The number after Go decodes it into an untyped value and encodes it again: 64-bit integers are
+  /// unchanged, and all others become float64.
   var goNormalized: JSONNumber {
     int64 == nil ? double.flatMap(JSONNumber.init(go:)) ?? self : self
   }

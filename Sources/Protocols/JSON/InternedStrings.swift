@@ -1,19 +1,19 @@
 import Base
 
-/// Names and texts that were read lately, so that values that have them alike hold each once: the
-/// names of members, uids, times.
+/// Interns recently parsed strings, such as member names, UIDs and timestamps, so that equal
+/// strings share storage.
 ///
-/// A table of a fixed size in which the last text of a place stays. Where two meet, the older one
-/// is forgotten, and read anew when it comes again.
+/// It is a fixed-size, direct-mapped cache: on a collision, the new string replaces the old one.
 struct InternedStrings: Sendable {
-  /// In bytes: shorter texts lie in the `String` itself, longer ones are rarely alike.
+  /// The lengths that are interned. Shorter strings are stored inline in `String`, and longer ones
+  /// rarely repeat.
   static let bytes = 16...64
   /// A power of two.
   private static let countMax = 4096
 
   private var texts: [String] = []
 
-  /// Nil where the bytes, of a length within `bytes`, are no UTF-8.
+  /// Returns the interned string, or nil for invalid UTF-8. The length must be within `bytes`.
   mutating func text(of bytes: ArraySlice<UInt8>) -> String? {
     if texts.isEmpty { texts = [String](repeating: "", count: Self.countMax) }
     let slot = Self.slotIndex(of: bytes)
@@ -23,7 +23,7 @@ struct InternedStrings: Sendable {
     return text
   }
 
-  /// Of the first and the last bytes: what is alike in the middle too often is seldom long.
+  /// Hashes only the length and the first and last eight bytes.
   private static func slotIndex(of bytes: ArraySlice<UInt8>) -> Int {
     var hash = UInt64(bytes.count)
     for offset in 0..<8 {

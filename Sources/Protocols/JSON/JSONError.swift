@@ -1,13 +1,13 @@
-/// Why a text is no JSON, and where.
+/// A JSON syntax error and its location.
 public struct JSONError: Error, Hashable, Sendable {
   public enum Reason: Hashable, Sendable {
     case unexpectedEnd
-    /// A byte that cannot stand here.
+    /// A byte that is not allowed at this position.
     case unexpectedByte(UInt8)
-    /// Something other than white space behind the value.
+    /// Something other than white space follows the value.
     case trailingBytes
     case invalidNumber
-    /// A backslash and something that it does not escape.
+    /// A backslash starts an unknown escape sequence.
     case invalidEscape
     /// `\u` with half of a surrogate pair.
     case loneSurrogate
@@ -16,16 +16,16 @@ public struct JSONError: Error, Hashable, Sendable {
     case invalidUTF8
     case tooManyCombiningMarks
     case duplicateMember(String)
-    /// Arrays and objects lie deeper in each other than the limit.
+    /// Arrays and objects are nested deeper than the limit.
     case tooDeep(limit: Int)
     /// The text has more bytes than the limit.
     case tooLong(limit: Int)
   }
 
   public let reason: Reason
-  /// From 1.
+  /// The line number, starting at 1.
   public let line: Int
-  /// From 1, in characters (Unicode scalars).
+  /// The column in Unicode scalars, starting at 1.
   public let column: Int
 
   public init(reason: Reason, line: Int, column: Int) {

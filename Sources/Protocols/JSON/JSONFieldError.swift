@@ -43,7 +43,7 @@ extension JSONField {
   }
 
   private static func hint(for word: String, among known: [String]) -> String {
-    // The search is quadratic, and the word is outside data.
+    // The search is quadratic, and the word is untrusted input.
     Spelling.nearest(to: String(word.prefix(100)), among: known).map { "did you mean \($0)?" }
       ?? "expected " + known.joined(separator: ", ")
   }

@@ -1,6 +1,7 @@
-/// JSON merge patch (RFC 7396): members replace, null removes, objects merge, all else is replaced.
+/// JSON merge patch (RFC 7396): objects are merged, null removes a member, and other values replace
+/// the target.
 public enum JSONMergePatch {
-  /// RFC 7396 section 2.
+  /// Applies a patch (RFC 7396 section 2).
   public static func apply(_ patch: JSONValue, to target: JSONValue) -> JSONValue {
     guard case .object(let patch) = patch else { return patch }
     return .object(apply(patch, to: target.object ?? JSONObject()))
@@ -17,8 +18,8 @@ public enum JSONMergePatch {
     return result
   }
 
-  /// The patch that makes `new` of `old`; empty where they are equal. A null within `new` cannot be
-  /// said by a merge patch and counts as absent.
+  /// Returns the patch that transforms `old` into `new`; empty if they are equal. A merge patch
+  /// cannot express null values, so a null in `new` counts as absent.
   public static func difference(from old: JSONObject, to new: JSONObject) -> JSONObject {
     var patch = JSONObject()
     for member in new.members where !member.value.isNull {

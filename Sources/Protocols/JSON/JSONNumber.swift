@@ -1,4 +1,4 @@
-/// A JSON number as it was written: nothing is rounded on the way through.
+/// A JSON number that preserves its original text, so it is never rounded.
 ///
 /// Numbers are equal when their texts are: `1.0` and `1` differ.
 public struct JSONNumber: Hashable, Sendable {
@@ -17,13 +17,13 @@ public struct JSONNumber: Hashable, Sendable {
     storage = Int64(exactly: number).map(Storage.integer) ?? .text(String(number))
   }
 
-  /// nil for infinities and NaN, which JSON cannot write.
+  /// Returns nil for infinities and NaN, which JSON cannot represent.
   public init?(_ number: Double) {
     guard number.isFinite else { return nil }
     storage = .text(number.description)
   }
 
-  /// `text` must have RFC 8259's form; the parser sees to that.
+  /// `text` must be a valid RFC 8259 number; the parser ensures this.
   init(checked text: String) {
     if text != "-0", !text.utf8.contains(where: { $0 == UInt8(ascii: ".") || $0 | 0x20 == 0x65 }),
       let integer = Int64(text)
@@ -34,7 +34,7 @@ public struct JSONNumber: Hashable, Sendable {
     }
   }
 
-  /// The number where it was written as a whole one and fits.
+  /// The value, if it was written as an integer and is in range.
   public var int64: Int64? {
     switch storage {
     case .integer(let number): number
@@ -42,7 +42,7 @@ public struct JSONNumber: Hashable, Sendable {
     }
   }
 
-  /// The number where it was written as a whole one and fits.
+  /// The value, if it was written as an integer and is in range.
   public var uint64: UInt64? {
     switch storage {
     case .integer(let number): UInt64(exactly: number)
@@ -58,7 +58,7 @@ public struct JSONNumber: Hashable, Sendable {
     }
   }
 
-  /// As it is written in JSON.
+  /// The number as JSON text.
   public var text: String {
     switch storage {
     case .integer(let number): String(number)

@@ -1,6 +1,6 @@
 import Base
 
-/// The members of an object in their order; no name comes twice.
+/// A JSON object: an ordered list of members with unique names.
 ///
 /// Equal when the same names have equal values, in any order (RFC 8259 section 4).
 public struct JSONObject: Sendable {
@@ -24,7 +24,8 @@ public struct JSONObject: Sendable {
   }
 
   private enum Detail: Sendable {
-    /// The positions of the members by name. Names come from peers, so a search must not be linear.
+    /// The positions of the members by name. Names are untrusted input, so lookups must not be
+    /// linear.
     case positions([Bytes: Int])
     /// The object's content. `storedMembers` is empty until the object is modified.
     case encoded(EncodedObject)
@@ -133,7 +134,7 @@ public struct JSONObject: Sendable {
     }
   }
 
-  /// Edits the positions in place, if the object has them.
+  /// Modifies the position index in place, if the object has one.
   private mutating func editPositions(_ edit: (inout [Bytes: Int]) -> Void) {
     guard case .positions(var positions) = detail else { return }
     detail = nil
@@ -159,7 +160,7 @@ public struct JSONObject: Sendable {
 }
 
 extension JSONObject {
-  /// Makes an object of members whose names are known to differ.
+  /// Creates an object from members whose names are known to be unique.
   public init(distinct members: [Member]) {
     storedMembers = members
     if members.count > Self.linearSearchMax { indexAll() }

@@ -1,10 +1,10 @@
 public import Base
 
-/// Where the members of an object's members stand in its text: a few of them are read so in a
-/// tenth of the time that the whole takes, such as `metadata.uid`.
+/// An index of the second-level members in an object's text. It reads a few fields, such as
+/// `metadata.uid`, in a tenth of the time of a full parse.
 ///
-/// Only for the plain form that programs write: ASCII, whole numbers, short objects. The parser
-/// takes every such text, so that it can be read whole later.
+/// Supports only simple generated JSON: ASCII, integers and small objects. The full parser accepts
+/// every such text, so it can be parsed completely later.
 public struct JSONOutline: Sendable {
   fileprivate struct Member: Sendable {
     let outer: Range<Int>
@@ -14,14 +14,14 @@ public struct JSONOutline: Sendable {
 
   /// The deepest nesting of arrays and objects in a text that has an outline.
   static let depthMax = 100
-  /// The most members of one object, each of which is compared with all before it.
+  /// The maximum number of members per object. Each name is compared with all earlier ones.
   static let membersMax = 64
 
   private let text: Bytes
   private let members: [Member]
 
-  /// Nil for a text of any other form, broken ones among them: `JSONValue(parsing:)` reads it, or
-  /// says what is wrong.
+  /// Returns nil for unsupported or invalid text. `JSONValue(parsing:)` then parses it or reports
+  /// the error.
   public init?(_ text: Bytes) {
     var scanner = OutlineScanner(text.array, recordsMembers: true)
     guard scanner.isPlainObject() else { return nil }
@@ -36,19 +36,18 @@ public struct JSONOutline: Sendable {
     return scanner.isPlainObject() && !scanner.hasSpace
   }
 
-  /// The text of a member's member; nil where there is none.
+  /// Returns the text of a second-level member, or nil if it does not exist.
   public subscript(outer: Bytes, inner: Bytes) -> Bytes? {
     members.last { text[$0.inner] == inner && text[$0.outer] == outer }.map { text[$0.value] }
   }
 }
 
-/// Goes over a text once. Each step begins at a value's first byte and ends behind its last one; it
-/// is false where the text has another form.
+/// Scans a text in one pass. Each method starts at a value's first byte, stops after its last byte,
+/// and returns false for unsupported text.
 private struct OutlineScanner {
   private let text: [UInt8]
   private var position = 0
-  /// Names of the members read so far, for each object that has not ended yet. A name that comes
-  /// twice in one object is found by them.
+  /// The member names read so far in each open object, for detecting duplicates.
   private var names: [Range<Int>] = []
   private(set) var members: [JSONOutline.Member] = []
   private let recordsMembers: Bool
@@ -121,9 +120,9 @@ private struct OutlineScanner {
     }
   }
 
-  /// Names are compared as they are written: no two spellings of one are taken.
+  /// Names are compared as raw bytes, since each supported name has only one encoding.
   private func isNew(_ name: Range<Int>, from first: Int) -> Bool {
-    // Places are counted by hand: iterators over slices took a fifth of the whole walk.
+    // Uses manual indexing, because slice iterators took a fifth of the scan time.
     var other = first
     while other < names.count {
       if names[other].count == name.count, isSame(names[other], name) { return false }

@@ -1,27 +1,27 @@
 public import Base
 
-/// Bounds and choices of a parser.
+/// The limits and options of the JSON parser.
 public struct JSONOptions: Hashable, Sendable {
   public enum DuplicateMembers: Hashable, Sendable {
     case rejected
-    /// The last one counts, at the first one's place, as in Go's encoding/json.
+    /// The last value is used, at the position of the first, as in Go's encoding/json.
     case lastWins
   }
 
-  /// Bytes that are no UTF-8, and halves of surrogate pairs, within strings.
+  /// How to handle invalid UTF-8 and unpaired surrogates in strings.
   public enum InvalidUnicodePolicy: Hashable, Sendable {
     case rejected
-    /// U+FFFD for each byte and for each half, as in Go's encoding/json.
+    /// Each invalid byte and unpaired surrogate becomes U+FFFD, as in Go's encoding/json.
     case replaced
   }
 
-  /// Arrays and objects within each other: 1 allows a flat one.
+  /// The maximum nesting depth of arrays and objects. 1 allows no nesting.
   public var depthMax: Int
-  /// Bytes of the whole text.
+  /// The maximum size of the text.
   public var bytesMax: Int
   public var duplicateMembers: DuplicateMembers
   public var invalidUnicode: InvalidUnicodePolicy
-  /// Whether strings that exceed `String.combiningMarksMax` are refused.
+  /// Whether strings that exceed `String.combiningMarksMax` are rejected.
   public var limitsCombiningMarks: Bool
 
   public init(
@@ -37,15 +37,16 @@ public struct JSONOptions: Hashable, Sendable {
 }
 
 extension JSONValue {
-  /// Parses one value that fills `text` but for white space (RFC 8259; strict UTF-8, no comments).
+  /// Parses exactly one value, with optional surrounding white space (RFC 8259; strict UTF-8, no
+  /// comments).
   public init(parsing text: Bytes, options: JSONOptions = JSONOptions()) throws(JSONError) {
     var parser = JSONParser(text: text.array, options: options)
     self = try parser.parseDocument()
   }
 
-  /// Parses what somebody else wrote as Go's encoding/json does: broken text is replaced, and of
-  /// members that come twice the last one counts. `duplicates` gets each repeated one's place, such
-  /// as `spec.ports[0].name`; at most 100.
+  /// Parses external input as Go's encoding/json does: invalid Unicode is replaced, and the last
+  /// duplicate member wins. Appends the paths of up to 100 duplicates, such as
+  /// `spec.ports[0].name`, to `duplicates`.
   public init(
     parsing text: Bytes, duplicates: inout [String]
   ) throws(JSONError) {
@@ -57,11 +58,11 @@ extension JSONValue {
     duplicates += parser.duplicates
   }
 
-  /// As `init(parsing:)`, but what `subtrees` has of it already is taken from there.
+  /// Like `init(parsing:)`, but reuses the matching entries of `subtrees`.
   public init(parsing text: Bytes, sharing subtrees: inout SharedSubtrees) throws(JSONError) {
     var parser = JSONParser(text: text.array, options: JSONOptions())
     parser.subtrees = subtrees
-    // Not held twice: a change would copy it.
+    // Drop the second reference, so that a mutation does not copy the table.
     subtrees = SharedSubtrees(below: [])
     defer { if let updated = parser.subtrees { subtrees = updated } }
     self = try parser.parseDocument()
@@ -72,16 +73,16 @@ struct JSONParser {
   private let text: [UInt8]
   private let options: JSONOptions
   private var offset = 0
-  /// Places of repeated members, as far as they are known from within: each array and object that
-  /// ends puts its own part in front.
+  /// The paths of duplicate members. Each enclosing array and object prepends its own path
+  /// component.
   private(set) var duplicates: [String] = []
   private static let duplicatesMax = 100
-  /// Nil where nothing is shared.
+  /// Nil if subtrees are not shared.
   var subtrees: SharedSubtrees?
   /// Shared subtrees do not nest, because each holds a copy of its text.
   private var isInSubtree = false
-  /// Members and elements of the objects and arrays that are being read, the innermost one's last:
-  /// what is read keeps arrays of just its size.
+  /// Stacks of the members and elements of all open objects and arrays. They let each parsed value
+  /// get an array of exactly its size.
   private var members: [JSONObject.Member] = []
   private var elements: [JSONValue] = []
 
@@ -189,8 +190,8 @@ struct JSONParser {
     }
   }
 
-  /// In an array of just their size: a slice of a whole array would become that array, with all the
-  /// room that it has.
+  /// Moves the last elements into an array of exactly their size. Converting a slice could retain
+  /// the stack's entire capacity.
   private static func removeSuffix<Element>(_ count: Int, of stack: inout [Element]) -> [Element] {
     var suffix: [Element] = []
     suffix.reserveCapacity(count)
@@ -317,7 +318,7 @@ struct JSONParser {
     return try parseEscapedString(from: start)
   }
 
-  /// Goes on at the first backslash, gathering what the string says.
+  /// Continues at the first backslash and returns the unescaped string.
   private mutating func parseEscapedString(from start: Int) throws(JSONError) -> String {
     var unescaped = Array(text[start..<offset])
     while offset < text.count {
@@ -356,7 +357,7 @@ struct JSONParser {
     }
   }
 
-  /// The digits behind `\u`, and a second escape where the first is half of a pair.
+  /// Parses the digits after `\u`, and a second escape if the first is a high surrogate.
   private mutating func parseUnicodeEscape(from start: Int) throws(JSONError) -> Unicode.Scalar {
     let first = try parseHexDigits()
     if let scalar = Unicode.Scalar(first) { return scalar }
@@ -370,7 +371,7 @@ struct JSONParser {
       }
     }
     guard options.invalidUnicode == .replaced else { throw failure(.loneSurrogate, at: start) }
-    // What follows the half stands for itself.
+    // The text after the unpaired surrogate is parsed normally.
     offset = end
     return "\u{FFFD}"
   }
@@ -406,8 +407,8 @@ struct JSONParser {
     return string
   }
 
-  /// One U+FFFD for each byte that begins no character, as Go reads texts; Swift would make one of
-  /// several.
+  /// Replaces each invalid byte with U+FFFD, as Go does. Swift would replace several bytes with a
+  /// single U+FFFD.
   static func replacingInvalidUTF8(_ bytes: ArraySlice<UInt8>) -> String {
     var text: [UInt8] = []
     text.reserveCapacity(bytes.count)

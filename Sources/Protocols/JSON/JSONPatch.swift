@@ -1,8 +1,8 @@
-/// JSON patch (RFC 6902): operations in order, all or none.
+/// A JSON patch (RFC 6902): a list of operations that are applied atomically, in order.
 ///
 /// Like kube-apiserver's library, it allows three things that the RFC does not: `replace` adds a
-/// missing member, `test` takes a missing member for null, and a negative place in an array counts
-/// from its end.
+/// missing member, `test` treats a missing member as null, and a negative array index counts from
+/// the end.
 public struct JSONPatch: Hashable, Sendable {
   public let operations: [Operation]
 
@@ -15,7 +15,7 @@ public struct JSONPatch: Hashable, Sendable {
     case test(JSONPointer, JSONValue)
   }
 
-  /// As kube-apiserver bounds a patch.
+  /// The same limit as in kube-apiserver.
   public static let operationsMax = 10_000
   /// The number of bytes that one patch may copy, or move to a greater depth.
   public static let copiedBytesMax = 3 << 20
@@ -39,7 +39,7 @@ public struct JSONPatch: Hashable, Sendable {
     self.operations = operations
   }
 
-  /// The patched value; what it is applied to stays as it is when an operation fails.
+  /// Returns the patched value. `target` is unchanged if an operation fails.
   public func apply(to target: JSONValue) throws(JSONPatchError) -> JSONValue {
     var result = target
     var budget = PatchBudget(keepsOrder: operations.count <= Self.orderedOperationsMax)
@@ -54,7 +54,7 @@ public struct JSONPatch: Hashable, Sendable {
   }
 }
 
-/// Why a patch is none, or why it does not fit.
+/// An error in parsing or applying a JSON patch.
 public enum JSONPatchError: Error, Hashable, Sendable {
   case notAnArray
   case tooManyOperations(Int)
@@ -64,10 +64,10 @@ public enum JSONPatchError: Error, Hashable, Sendable {
   case failed(index: Int, JSONPatchFailure)
 }
 
-/// Why one operation does not fit the value.
+/// The reason why an operation cannot be applied.
 public enum JSONPatchFailure: Error, Hashable, Sendable {
   case pathNotFound(JSONPointer)
-  /// The array has no such place.
+  /// The array index is invalid.
   case invalidIndex(JSONPointer)
   case testFailed(JSONPointer)
   /// A value cannot move into itself.
@@ -184,7 +184,7 @@ extension JSONValue {
     }
   }
 
-  /// Each value is taken out on the way down, so that none is copied.
+  /// Removes each nested value before editing it, to avoid copy-on-write.
   private mutating func descend(
     _ edit: Edit, _ pointer: JSONPointer, depth: Int, _ budget: inout PatchBudget
   ) throws(JSONPatchFailure) {
@@ -221,7 +221,7 @@ extension JSONValue {
   }
 }
 
-/// What an operation does to one place.
+/// The change that an operation makes at one location.
 private enum Edit {
   case add(JSONValue)
   case remove

@@ -1,15 +1,16 @@
 import Base
 
-/// A place within a JSON value (RFC 6901).
+/// A location within a JSON value (RFC 6901).
 public struct JSONPointer: Hashable, Sendable {
-  /// Names of members and places in arrays, unescaped; empty for the whole value.
+  /// The unescaped member names and array indices. Empty for the root.
   public let tokens: [String]
 
   public init(_ tokens: [String]) {
     self.tokens = tokens
   }
 
-  /// Nil for a text that begins with no slash, or holds a `~` that neither 0 nor 1 follows.
+  /// Returns nil if the text does not start with a slash, or has a `~` that is not followed by 0 or
+  /// 1.
   public init?(_ text: String) {
     guard !text.isEmpty else {
       tokens = []
@@ -44,7 +45,7 @@ public struct JSONPointer: Hashable, Sendable {
     return isEscaped ? nil : String(decoding: bytes, as: UTF8.self)
   }
 
-  /// `other` lies within what this one points at, or is the same place.
+  /// Whether `other` points to the same location or to a descendant of it.
   public func isPrefix(of other: JSONPointer) -> Bool {
     other.tokens.count >= tokens.count
       && zip(tokens, other.tokens).allSatisfy { $0.hasBytes(of: $1) }
@@ -52,7 +53,7 @@ public struct JSONPointer: Hashable, Sendable {
 }
 
 extension JSONValue {
-  /// What lies at the place; nil where nothing does.
+  /// Returns the value at the pointer, or nil if there is none.
   public subscript(pointer: JSONPointer) -> JSONValue? {
     var value = self
     for token in pointer.tokens {
@@ -71,8 +72,8 @@ extension JSONValue {
 }
 
 extension JSONPointer {
-  /// Reads a place in an array of `count` elements: digits without a leading zero (RFC 6901 section
-  /// 4). As in Kubernetes, -1 is the last place.
+  /// Parses an index into an array of `count` elements: digits without a leading zero (RFC 6901
+  /// section 4). As in Kubernetes, -1 is the last element.
   static func arrayIndex(_ token: String, count: Int) -> Int? {
     guard let number = Int(token), String(number) == token, (-count..<count).contains(number) else {
       return nil

@@ -82,7 +82,7 @@ public struct JSONReader<Failure: JSONReaderError>: Sendable {
 
   @inlinable public func bool() throws(Failure) -> Bool { try read("true or false", \.bool) }
 
-  /// Reads a whole number within the range, which must also fit in an `Int64`.
+  /// Reads an integer within the range, which must also fit in an `Int64`.
   @inlinable public func integer<Number: FixedWidthInteger>(
     in range: ClosedRange<Number> = Number.min...Number.max
   ) throws(Failure) -> Number {

@@ -2,8 +2,8 @@ import Base
 
 /// A JSON value (RFC 8259). Objects keep the order of their members, numbers their exact value.
 ///
-/// Texts compare by their UTF-8, never by canonical equivalence as `String` does: two names that
-/// look alike stay two names.
+/// Strings are compared by their UTF-8 bytes, not by canonical equivalence as in `String`, so names
+/// that only look alike are distinct.
 public enum JSONValue: Sendable {
   case null
   case bool(Bool)
@@ -36,7 +36,7 @@ extension JSONValue {
     if case .bool(let flag) = self { flag } else { nil }
   }
 
-  /// The number where it is a whole one within the range of Int64.
+  /// The value, if it is an integer within the range of Int64.
   public var int64: Int64? {
     if case .number(let number) = self { number.int64 } else { nil }
   }

@@ -4,12 +4,12 @@ public import Base
 public enum JSONStyle: Hashable, Sendable {
   /// No white space at all.
   case compact
-  /// One member or element a line, two spaces a level; no line break at the end.
+  /// One member or element per line, two spaces per level, and no trailing line break.
   case indented
 }
 
 extension JSONValue {
-  /// Writes the value as JSON text: UTF-8, escaping only what RFC 8259 section 7 asks for.
+  /// Writes the value as UTF-8 JSON text, escaping only what RFC 8259 section 7 requires.
   public func write(into buffer: inout ByteBuffer, style: JSONStyle = .compact) {
     switch style {
     case .compact: write(into: &buffer, level: nil)
@@ -28,7 +28,7 @@ extension JSONValue {
   /// output by the depth.
   static let indentedLevelsMax = 40
 
-  /// `level`: nil for compact.
+  /// `level` is the indentation level, or nil for compact output.
   private func write(into buffer: inout ByteBuffer, level: Int?) {
     let level = level == Self.indentedLevelsMax ? nil : level
     switch self {
@@ -104,7 +104,7 @@ extension ByteBuffer {
     value < 10 ? UInt8(ascii: "0") + value : UInt8(ascii: "a") + value - 10
   }
 
-  /// What stands before the element at `position`.
+  /// Writes the comma and indentation before the element at `position`.
   fileprivate mutating func writeSeparator(_ position: Int, _ level: Int?) {
     if position > 0 { write(UInt8(ascii: ",")) }
     breakLine(level.map { $0 + 1 })

@@ -1,12 +1,12 @@
 import Base
 
-/// Finds a name among the members that were read of an object, by hash where there are many: names
-/// come from peers.
+/// Finds a name among the members parsed so far. Uses a hash index for large objects, because names
+/// are untrusted input.
 struct MemberIndex {
   private static let linearSearchMax = 16
   private var positions: [Bytes: Int] = [:]
 
-  /// `members`: the same as before, and those that were appended since.
+  /// `members` must be the members of the previous call, plus any appended since.
   mutating func position(of name: String, in members: ArraySlice<JSONObject.Member>) -> Int? {
     guard members.count > Self.linearSearchMax else {
       return members.firstIndex { $0.name.hasBytes(of: name) }

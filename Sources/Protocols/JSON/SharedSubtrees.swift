@@ -1,8 +1,8 @@
 import Base
 
 /// A table of the subtrees that many documents have in common, such as the containers of a
-/// Deployment's pods, or of successive versions of one pod. Each is held once, as an
-/// `EncodedObject`. Longer strings are held once too.
+/// Deployment's pods, or of successive versions of one pod. Each is stored once, as an
+/// `EncodedObject`. Longer strings are interned too.
 ///
 /// A subtree is an object that is the value of one of the named members, or an element of that
 /// value. It stays in the table at least as long as a value refers to it.

@@ -1,4 +1,4 @@
-/// Why bytes could not be read as a protobuf message.
+/// An error in decoding a protobuf message.
 ///
 /// Offsets count from the start of the outermost message.
 public enum ProtobufError: Error, Hashable, Sendable {
@@ -8,15 +8,15 @@ public enum ProtobufError: Error, Hashable, Sendable {
   case badVarint(offset: Int)
   /// Field number 0, or a tag beyond 32 bits.
   case badTag(offset: Int)
-  /// Wire types 6 and 7, or an end of a group that never began.
+  /// Wire type 6 or 7, or an end-group tag without a start.
   case badWireType(UInt8, offset: Int)
-  /// A known field came with the wire type of another type.
+  /// A known field has the wrong wire type.
   case unexpectedWireType(UInt8, field: UInt32)
   /// A length prefix reaches beyond its message.
   case lengthOutOfRange(UInt64, offset: Int)
   /// A field of type string that is not UTF-8.
   case invalidUTF8(field: UInt32)
-  /// Messages or groups lie deeper in each other than `ProtobufReader.depthMax`.
+  /// Messages or groups are nested deeper than `ProtobufReader.depthMax`.
   case tooDeep(offset: Int)
 }
 

@@ -2,22 +2,22 @@ public import Base
 
 /// A message of the protobuf wire format, proto3 (protobuf.dev, "Encoding").
 ///
-/// Zero values are not written. Unknown fields are skipped. A singular message field that comes
-/// twice is merged, any other singular field keeps its last value.
+/// Zero values are not written. Unknown fields are skipped. Repeated occurrences of a singular
+/// message field are merged; any other singular field keeps its last value.
 public protocol ProtobufMessage: Hashable, Sendable {
   init()
 
-  /// Reads fields up to the reader's end. After an error `self` holds what was read before it.
+  /// Reads fields up to the reader's end. After an error, `self` contains the fields read so far.
   mutating func merge(from reader: inout ProtobufReader) throws(ProtobufError)
 
-  /// Bytes that `encode(into:)` writes.
+  /// The number of bytes that `encode(into:)` writes.
   var encodedLength: Int { get }
 
   func encode(into buffer: inout ByteBuffer)
 }
 
 extension ProtobufMessage {
-  /// Reads a message that fills `bytes`. Fields of type bytes share the storage of `bytes`.
+  /// Decodes a message from all of `bytes`. Fields of type bytes share the storage of `bytes`.
   @inlinable
   public init(decoding bytes: Bytes) throws(ProtobufError) {
     self.init()
@@ -25,7 +25,7 @@ extension ProtobufMessage {
     try merge(from: &reader)
   }
 
-  /// The message's encoding in a buffer of its own.
+  /// The encoded message, in a new buffer.
   @inlinable public var encoded: Bytes {
     var buffer = ByteBuffer(capacity: encodedLength)
     encode(into: &buffer)

@@ -1,6 +1,6 @@
 public import Base
 
-/// A field's tag: its number and the form in which its value follows.
+/// A field's tag: its number and wire type.
 public struct ProtobufField: Hashable, Sendable {
   /// 1...2^29 - 1.
   public let number: UInt32
@@ -14,16 +14,16 @@ public struct ProtobufField: Hashable, Sendable {
   }
 }
 
-/// Reads the fields of a message, front to back; never traps on what it reads.
+/// Reads the fields of a message in order. Never traps on invalid input.
 ///
-/// `nextField` gives a tag, then exactly one `read` or `skip` takes its value.
+/// `nextField` returns a tag; then exactly one `read` or `skip` call must consume its value.
 public struct ProtobufReader: Sendable {
-  /// Messages within messages, as protobuf's own limit.
+  /// The maximum nesting depth of messages, the same as protobuf's default.
   @inlinable public static var depthMax: Int { 100 }
 
   @usableFromInline let bytes: Bytes
   @usableFromInline var offset: Int
-  /// Where the message being read ends: within the outer one's end.
+  /// The end offset of the current message, which never exceeds that of the enclosing message.
   @usableFromInline var end: Int
   @usableFromInline var depth: Int
 
@@ -76,19 +76,19 @@ public struct ProtobufReader: Sendable {
     Int64(bitPattern: try readUInt64(field))
   }
 
-  /// A uint32; higher bits are dropped, as protobuf asks.
+  /// Reads a uint32. Higher bits are dropped, as protobuf requires.
   @inlinable
   public mutating func readUInt32(_ field: ProtobufField) throws(ProtobufError) -> UInt32 {
     UInt32(truncatingIfNeeded: try readUInt64(field))
   }
 
-  /// An int32 or enum; higher bits are dropped, as protobuf asks.
+  /// Reads an int32 or enum. Higher bits are dropped, as protobuf requires.
   @inlinable
   public mutating func readInt32(_ field: ProtobufField) throws(ProtobufError) -> Int32 {
     Int32(truncatingIfNeeded: try readUInt64(field))
   }
 
-  /// A double or fixed64, as its bits.
+  /// Reads the bit pattern of a double or fixed64.
   public mutating func readFixed64(_ field: ProtobufField) throws(ProtobufError) -> UInt64 {
     guard field.wireType == 1 else { throw unexpected(field) }
     guard end - offset >= 8 else { throw .truncated(offset: offset) }
@@ -103,7 +103,7 @@ public struct ProtobufReader: Sendable {
     try readUInt64(field) != 0
   }
 
-  /// Bytes that share the message's storage.
+  /// Reads a bytes field. The result shares the message's storage.
   @inlinable
   public mutating func readBytes(_ field: ProtobufField) throws(ProtobufError) -> Bytes {
     let length = try readLength(field)
@@ -117,7 +117,7 @@ public struct ProtobufReader: Sendable {
     return text
   }
 
-  /// The values of a repeated int32 or enum: packed, or one by one.
+  /// Reads the values of a repeated int32 or enum, packed or unpacked.
   @inlinable
   public mutating func readInt32s(
     _ field: ProtobufField, appendingTo values: inout [Int32]
@@ -142,7 +142,7 @@ public struct ProtobufReader: Sendable {
     return message
   }
 
-  /// Merges into what the field held before.
+  /// Merges the field into the existing message.
   @inlinable
   public mutating func readMessage<Message: ProtobufMessage>(
     _ field: ProtobufField, into message: inout Message?
@@ -154,7 +154,7 @@ public struct ProtobufReader: Sendable {
     message = merged
   }
 
-  /// Passes over the value of an unknown field.
+  /// Skips the value of an unknown field.
   public mutating func skip(_ field: ProtobufField) throws(ProtobufError) {
     if field.wireType == 3 {
       try skipGroup()
@@ -163,7 +163,7 @@ public struct ProtobufReader: Sendable {
     }
   }
 
-  /// Passes over fields until the group's end; groups within it are counted, not recursed into.
+  /// Skips fields until the end of the group. Nested groups are counted instead of using recursion.
   private mutating func skipGroup() throws(ProtobufError) {
     var open = 1
     while open > 0 {
@@ -203,7 +203,7 @@ public struct ProtobufReader: Sendable {
     return Int(length)
   }
 
-  /// Narrows the reader to an embedded message; gives the outer end for `leave`.
+  /// Limits the reader to an embedded message. Returns the outer end offset for `leave`.
   @inlinable
   mutating func enter(_ field: ProtobufField) throws(ProtobufError) -> Int {
     let length = try readLength(field)

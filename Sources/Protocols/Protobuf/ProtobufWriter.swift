@@ -1,7 +1,7 @@
 public import Base
 
-/// Fields as protobuf writes them: always, also when the value is zero. Leaving zeros out is the
-/// caller's part, since members of a oneof keep theirs.
+/// Writing protobuf fields. Zero values are written too; the caller omits them, since members of a
+/// oneof must keep theirs.
 extension ByteBuffer {
   @inlinable
   public mutating func write(varint value: UInt64, field: UInt32) {
@@ -9,7 +9,7 @@ extension ByteBuffer {
     write(varint: value)
   }
 
-  /// A double or fixed64, by its bits.
+  /// Writes the bit pattern of a double or fixed64.
   public mutating func write(fixed64 bits: UInt64, field: UInt32) {
     write(varint: UInt64(field << 3 | 1))
     for byteIndex in 0..<8 { write(UInt8(truncatingIfNeeded: bits >> (8 * UInt64(byteIndex)))) }
@@ -35,7 +35,7 @@ extension ByteBuffer {
     message.encode(into: &self)
   }
 
-  /// A repeated int32 or enum, packed; nothing when empty.
+  /// Writes a packed repeated int32 or enum. Writes nothing if it is empty.
   public mutating func write(packed values: [Int32], field: UInt32) {
     if values.isEmpty { return }
     write(varint: UInt64(field << 3 | 2))
@@ -50,13 +50,14 @@ public func protobufVarint(_ value: Int32) -> UInt64 {
   UInt64(bitPattern: Int64(value))
 }
 
-/// Bytes of a length-prefixed value of `count` bytes, prefix included, tag not.
+/// Returns the encoded size of a value of `count` bytes, including its length prefix but not its
+/// tag.
 @inlinable
 public func prefixedLength(_ count: Int) -> Int {
   varintLength(UInt64(count)) + count
 }
 
-/// Bytes of the values of a packed field, without tag and prefix.
+/// Returns the encoded size of a packed field's values, without the tag and length prefix.
 public func packedLength(_ values: [Int32]) -> Int {
   values.reduce(0) { $0 + varintLength(protobufVarint($1)) }
 }

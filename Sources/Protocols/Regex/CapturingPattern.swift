@@ -1,9 +1,9 @@
 import Base
 
-/// A `Pattern` whose groups can be put into a template, as by Go's `Regexp.Expand`.
+/// A `Pattern` whose capture groups can be substituted into a template, as in Go's `Regexp.Expand`.
 ///
-/// In a template `$1`, `${1}`, `$name` and `${name}` stand for a group, `$0` for the whole match
-/// and `$$` for a dollar sign. A group that does not exist or took no part gives the empty text.
+/// In a template, `$1`, `${1}`, `$name` and `${name}` refer to a group, `$0` to the whole match,
+/// and `$$` is a dollar sign. A missing or unmatched group expands to the empty string.
 public struct CapturingPattern: Sendable {
   private let program: RegexProgram
   private let groupNames: [String]
@@ -25,7 +25,7 @@ public struct CapturingPattern: Sendable {
     }
   }
 
-  /// Throws for wrong syntax, and beyond the limits that `PatternError.Kind` names.
+  /// Throws for invalid syntax, or if a limit in `PatternError.Kind` is exceeded.
   public init(_ text: String) throws(PatternError) {
     var parser = PatternParser(text, isCapturing: true)
     program = try RegexProgram(try parser.parse(), of: text)
@@ -33,7 +33,7 @@ public struct CapturingPattern: Sendable {
     guard groupNames.count <= Self.groupsMax else { throw PatternError(kind: .size, part: text) }
   }
 
-  /// The number of its instructions. A search takes at most so many steps for each character.
+  /// The number of instructions, which bounds the steps of a search per character.
   public var size: Int { program.instructions.count }
 
   /// Fills the template from the first match in `text`. Returns nil if nothing matches.
@@ -43,7 +43,7 @@ public struct CapturingPattern: Sendable {
     return search.find(from: 0, acceptsAnyMatch: false).map { fill(template, from: $0, in: bytes) }
   }
 
-  /// Returns `text` with the filled template in the place of each match.
+  /// Returns `text` with each match replaced by the expanded template.
   public func replacingMatches(in text: String, with template: String) -> String {
     let bytes = Bytes(text)
     var search = RegexSearch<Offsets>(program, in: bytes)
@@ -70,7 +70,7 @@ public struct CapturingPattern: Sendable {
     return result
   }
 
-  /// Takes `name` or `{name}`, or nothing.
+  /// Consumes `name` or `{name}`. Returns nil, without consuming anything, if neither is next.
   private static func consumeName(from rest: inout Substring) -> String? {
     let hasBraces = rest.first == "{"
     let name = rest.dropFirst(hasBraces ? 1 : 0).prefix { $0.isLetter || $0.isNumber || $0 == "_" }

@@ -1,12 +1,12 @@
-/// Tells which scalars differ only by their case: Unicode's simple case folding.
+/// Unicode simple case folding, which finds scalars that differ only by case.
 enum CaseFolding {
-  /// Returns all such scalars, this one among them.
+  /// Returns all case variants of the scalar, including itself.
   static func variants(of scalar: UInt32) -> [UInt32] {
     guard scalar >= 128 else { return asciiVariants(of: scalar) }
     return groups[fold(scalar)] ?? [scalar]
   }
 
-  /// Most patterns meet nothing else, and so never pay for the table.
+  /// A fast path for ASCII, so that most patterns never build the table.
   private static func asciiVariants(of scalar: UInt32) -> [UInt32] {
     let lower = scalar | 0x20
     guard (0x61...0x7A).contains(lower) else { return [scalar] }
@@ -15,7 +15,7 @@ enum CaseFolding {
     return [lower, lower - 0x20] + nonASCIIVariants
   }
 
-  /// No scalar behind Adlam's has a case.
+  /// The last scalar that has a case, in the Adlam script.
   private static let lastWithCase: UInt32 = 0x1E943
 
   private static let groups: [UInt32: [UInt32]] = {

@@ -1,11 +1,11 @@
-/// A set of Unicode scalars: one that is written out, `.`, `[...]`, `\d` or `\pL`.
+/// A set of Unicode scalars: a literal character, `.`, `[...]`, `\d` or `\pL`.
 final class CharacterClass: Sendable {
   typealias Ranges = [ClosedRange<UInt32>]
 
   /// One item between the brackets.
   struct Part: Sendable {
     var ranges: Ranges = []
-    /// A general category such as `Lu`, or its first letter for all of those.
+    /// A general category such as `Lu`, or a single letter for all categories that start with it.
     var category: String?
     var isNegated = false
 
@@ -22,7 +22,7 @@ final class CharacterClass: Sendable {
   private let parts: [Part]
   private let isNegated: Bool
   private let ignoresCase: Bool
-  /// Bit n is the answer for the scalar n.
+  /// A bitmap of the ASCII members: bit n is set if the class contains scalar n.
   private let ascii: UInt128
 
   init(_ parts: [Part], isNegated: Bool = false, ignoresCase: Bool = false) {
@@ -33,7 +33,7 @@ final class CharacterClass: Sendable {
         bits |= 1 << UInt128(scalar)
       }
     } else {
-      // Each character of a pattern is a class, so the usual ones must be quick to make.
+      // Each character of a pattern is a class, so common classes must be cheap to create.
       for part in parts {
         let partBits = part.ranges.reduce(UInt128(0)) {
           $0 | (UInt128.max << $1.lowerBound & ~(UInt128.max << ($1.upperBound + 1)))
@@ -61,7 +61,7 @@ final class CharacterClass: Sendable {
     "d": ranges("09"), "s": ranges("\t\n\u{C}\r  "), "w": word,
   ]
 
-  /// The classes of `[[:alpha:]]` and its like, by their names.
+  /// The POSIX classes, such as `[[:alpha:]]`, by name.
   static let posix: [String: Ranges] = [
     "alnum": ranges("09AZaz"), "alpha": ranges("AZaz"), "ascii": ranges("\0\u{7F}"),
     "blank": ranges("\t\t  "), "cntrl": ranges("\0\u{1F}\u{7F}\u{7F}"), "digit": ranges("09"),
@@ -70,7 +70,7 @@ final class CharacterClass: Sendable {
     "space": ranges("\t\r  "), "upper": ranges("AZ"), "word": word, "xdigit": ranges("09AFaf"),
   ]
 
-  /// Each two scalars of the text are the ends of a range.
+  /// Converts each pair of scalars in the text to a range.
   private static func ranges(_ ends: String) -> Ranges {
     let values = ends.unicodeScalars.map(\.value)
     return stride(from: 0, to: values.count, by: 2).map { values[$0]...values[$0 + 1] }

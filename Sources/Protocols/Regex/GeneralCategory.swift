@@ -1,6 +1,6 @@
 /// Unicode's general categories by their short names, UAX #44 section 5.7.1.
 enum GeneralCategory {
-  /// Tells whether `\p{name}` means a category, or all that begin with one letter.
+  /// Whether `\p{name}` names a category, or a group of categories by their first letter.
   static func exists(_ name: String) -> Bool {
     !name.isEmpty && names.values.contains { $0.hasPrefix(name) }
   }

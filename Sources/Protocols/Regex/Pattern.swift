@@ -1,30 +1,30 @@
 public import Base
 
-/// A regular expression in RE2's syntax, as Go and so Kubernetes read it.
+/// A regular expression in RE2 syntax, as used by Go and Kubernetes.
 ///
-/// One search takes time in proportion to the text's length times the pattern's size, whatever both
-/// are. Texts are UTF-8, and a byte that is none counts as U+FFFD. Of several matches that begin at
-/// one place, the one that Perl would choose counts.
+/// A search takes time proportional to the text length times the pattern size. Text is UTF-8, and
+/// an invalid byte is treated as U+FFFD. Among matches that start at the same position, the one
+/// that Perl would choose wins.
 public struct Pattern: Sendable {
   private let program: RegexProgram
 
-  /// Throws for wrong syntax, and beyond the limits that `PatternError.Kind` names.
+  /// Throws for invalid syntax, or if a limit in `PatternError.Kind` is exceeded.
   public init(_ text: String) throws(PatternError) {
     var parser = PatternParser(text)
     program = try RegexProgram(try parser.parse(), of: text)
   }
 
-  /// The number of its instructions. A search takes at most so many steps for each character.
+  /// The number of instructions, which bounds the steps of a search per character.
   public var size: Int { program.instructions.count }
 
-  /// Tells whether any part of the text matches.
+  /// Returns whether any part of the text matches.
   public func matches(in text: Bytes) -> Bool {
     var budget = Int.max
     return matches(in: text, budget: &budget)
   }
 
-  /// Like `matches(in:)`, and subtracts its steps from `budget`. If that becomes negative, the
-  /// search gives up and its result has no meaning.
+  /// Like `matches(in:)`, but subtracts its steps from `budget`. If the budget becomes negative,
+  /// the search aborts and its result is meaningless.
   public func matches(in text: Bytes, budget: inout Int) -> Bool {
     var search = RegexSearch<NoCaptures>(program, in: text)
     // Preparing a search clears one word for each instruction.
@@ -33,18 +33,18 @@ public struct Pattern: Sendable {
     return search.find(from: 0, acceptsAnyMatch: true) != nil
   }
 
-  /// Returns the offsets of the first `limit` matches that do not overlap. As in Go, an empty match
-  /// right behind another one does not count. Each match is a search of its own.
+  /// Returns the ranges of the first `limit` non-overlapping matches. As in Go, an empty match
+  /// directly after another match is ignored. Each match requires a separate search.
   public func ranges(in text: Bytes, limit: Int = .max) -> [Range<Int>] {
     var search = RegexSearch<NoCaptures>(program, in: text)
     return search.findAll(limit: limit).map { $0.range }
   }
 }
 
-/// Says why a text is no pattern, in the words of Go's `regexp`.
+/// An error in compiling a pattern, with the messages of Go's `regexp`.
 public struct PatternError: Error, Hashable, Sendable, CustomStringConvertible {
   public let kind: Kind
-  /// The part of the pattern that is wrong.
+  /// The invalid part of the pattern.
   public let part: String
 
   public enum Kind: String, Sendable {
@@ -62,7 +62,7 @@ public struct PatternError: Error, Hashable, Sendable, CustomStringConvertible {
     case unexpectedParenthesis = "unexpected )"
     /// Groups are nested more than 100 deep.
     case depth = "expression nests too deeply"
-    /// It would have more than 100,000 instructions, or capture more than 100 groups.
+    /// The pattern would have more than 100,000 instructions or more than 100 capture groups.
     case size = "expression too large"
   }
 

@@ -1,4 +1,4 @@
-/// Reads the parts of a pattern that match one character.
+/// Parsing of the pattern elements that match one character.
 extension PatternParser {
   private static let anyCharacter = CharacterClass([], isNegated: true)
   private static let anyExceptNewline = CharacterClass([.init(ranges: [10...10])], isNegated: true)
@@ -24,7 +24,7 @@ extension PatternParser {
     position += 1
     let isNegated = consume("^")
     var parts: [CharacterClass.Part] = []
-    // A bracket in the first place is a character.
+    // A closing bracket in the first position is a literal.
     while parts.isEmpty || !consume("]") {
       guard next != nil else { throw failure(.missingBracket, from: start) }
       if let part = try posixClass() {
@@ -68,7 +68,7 @@ extension PatternParser {
     return .init(ranges: ranges, isNegated: isNegated)
   }
 
-  /// Reads `\d`, `\pL`, `\p{Lu}`, `\p{Greek}` and their like.
+  /// Parses a class such as `\d`, `\pL`, `\p{Lu}` or `\p{Greek}`.
   private mutating func namedClass() throws(PatternError) -> CharacterClass.Part? {
     let start = position
     guard consume("\\"), let letter = consume(), "dswpDSWP".unicodeScalars.contains(letter) else {
@@ -92,7 +92,7 @@ extension PatternParser {
     return .init(ranges: ranges, isNegated: isNegated)
   }
 
-  /// Reads a character that stands for itself, or an escape of one.
+  /// Parses a literal or escaped character.
   private mutating func scalar() throws(PatternError) -> UInt32 {
     let start = position
     guard consume("\\") else { return consume()?.value ?? 0 }
@@ -101,7 +101,7 @@ extension PatternParser {
     switch letter {
     case "0"..."7":
       position -= 1
-      // One digit alone would be a reference to a group.
+      // A single digit would be a backreference.
       value = digits(radix: 8, count: letter == "0" ? 1...3 : 2...3)
       position = max(position, start + 2)
     case "x" where consume("{"):

@@ -1,10 +1,9 @@
-/// Reads RE2's syntax into a tree. Characters and their classes are read in
-/// `PatternParser+Classes`.
+/// Parses RE2 syntax into a tree. Characters and classes are parsed in `PatternParser+Classes`.
 struct PatternParser {
   let scalars: [Unicode.Scalar]
   var position = 0
   var flags = Flags()
-  /// Each capturing group has an entry here, which is empty for a group without a name.
+  /// The name of each capturing group; empty for an unnamed group.
   private(set) var groupNames: [String] = []
   private let isCapturing: Bool
   private var depth = 0
@@ -17,7 +16,7 @@ struct PatternParser {
     var isLazy = false
   }
 
-  /// An expression, with the largest product of the counts that are nested in it.
+  /// An expression and the largest product of its nested repeat counts.
   private struct CountedExpression {
     var expression: RegexExpression
     var count = 1
@@ -107,7 +106,7 @@ struct PatternParser {
     guard levels <= 4 else { throw failure(.depth, from: 0, to: scalars.count) }
   }
 
-  /// Reads a repetition's operator. A brace that begins none is an ordinary character.
+  /// Parses a repetition operator. A brace that does not start one is a literal.
   private mutating func repetitionBounds() throws(PatternError) -> (least: Int, most: Int?)? {
     if consume("*") { return (0, nil) }
     if consume("+") { return (1, nil) }
@@ -126,7 +125,7 @@ struct PatternParser {
     return nil
   }
 
-  /// Takes nothing of a number that begins with a needless zero.
+  /// Parses a decimal number. Consumes nothing if it has a leading zero.
   private mutating func number() -> Int? {
     let digits = scalars[position...].prefix { ("0"..."9").contains($0) }
     guard let first = digits.first, first != "0" || digits.count == 1 else { return nil }
@@ -134,7 +133,8 @@ struct PatternParser {
     return Int(text(digits.indices)) ?? .max
   }
 
-  /// Reads what an operator may follow. Flags give nothing, and a quotation gives each character.
+  /// Parses the operands of a possible repetition operator. A flag group yields none, and `\Q...\E`
+  /// yields one per character.
   private mutating func atoms() throws(PatternError) -> [CountedExpression] {
     if next == "(" { return try group().map { [$0] } ?? [] }
     if consume("\\Q") {
@@ -187,7 +187,7 @@ struct PatternParser {
     return text(name.indices)
   }
 
-  /// Tells whether a group follows the flags, as in `(?i:a)`.
+  /// Parses flags and returns whether a group follows them, as in `(?i:a)`.
   private mutating func readFlags(from start: Int) throws(PatternError) -> Bool {
     var (isOn, isComplete) = (true, true)
     while let scalar = consume() {

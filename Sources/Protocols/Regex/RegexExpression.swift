@@ -1,16 +1,16 @@
-/// A pattern as a tree. Groups leave a trace in it only where they capture.
+/// The syntax tree of a regular expression. Non-capturing groups have no node.
 indirect enum RegexExpression {
   case character(CharacterClass)
   case assertion(Assertion)
   /// An empty sequence matches the empty text.
   case sequence([RegexExpression])
   case choice([RegexExpression])
-  /// A `maxCount` of nil sets no bound.
+  /// A nil `maxCount` means that there is no upper bound.
   case repetition(RegexExpression, minCount: Int, maxCount: Int?, isLazy: Bool)
   /// Groups are counted from 0, in the order of their opening parentheses.
   case capture(RegexExpression, group: Int)
 
-  /// It can match without taking a character.
+  /// Whether the expression can match without consuming a character.
   var mayBeEmpty: Bool {
     switch self {
     case .character: false
@@ -23,11 +23,12 @@ indirect enum RegexExpression {
   }
 }
 
-/// A condition on the characters before and behind a place.
+/// A zero-width condition on the characters before and after a position.
 enum Assertion: Sendable {
   case textStart, textEnd, lineStart, lineEnd, wordBoundary, noWordBoundary
 
-  /// Nil stands for an end of the text. All of these look at ASCII only, so bytes will do.
+  /// Nil represents the start or end of the text. Bytes suffice, because all assertions inspect
+  /// only ASCII.
   func holds(between before: UInt8?, and after: UInt8?) -> Bool {
     func isWord(_ byte: UInt8?) -> Bool {
       byte.map { byte in CharacterClass.word.contains { $0.contains(UInt32(byte)) } } ?? false

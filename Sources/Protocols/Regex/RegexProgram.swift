@@ -1,13 +1,13 @@
-/// A pattern as the instructions of an automaton (Thompson, "Regular Expression Search Algorithm",
-/// 1968). It begins at its first instruction, and has matched when it runs past its last.
+/// A pattern compiled to automaton instructions (Thompson, "Regular Expression Search Algorithm",
+/// 1968). Execution starts at the first instruction and matches when it runs past the last.
 struct RegexProgram: Sendable {
   enum Instruction: Sendable {
     case consume(CharacterClass)
     case check(Assertion)
     case jump(Int)
-    /// Both ways are taken, and a match by the first counts before one by the second.
+    /// Both branches are followed, and a match through the first has priority.
     case fork(Int, Int)
-    /// Notes the offset. Slot 2n is the start of group n, and the next slot is its end.
+    /// Records the current offset. Slot 2n is the start of group n, and slot 2n+1 is its end.
     case save(slot: Int)
   }
 
@@ -25,7 +25,7 @@ struct RegexProgram: Sendable {
     }
   }
 
-  /// No match can begin behind the text's start.
+  /// Whether a match can start only at the start of the text.
   var isAnchored: Bool {
     if case .check(.textStart) = instructions.first { true } else { false }
   }
@@ -37,7 +37,8 @@ struct RegexProgram: Sendable {
     case .character(let set): instructions.append(.consume(set))
     case .assertion(let assertion): instructions.append(.check(assertion))
     case .sequence(let parts):
-      // Even an empty one has a size, so that the size bounds the work of repeating it.
+      // An empty sequence still emits an instruction, so that the size limit bounds the work of
+      // repeating it.
       if parts.isEmpty { instructions.append(.jump(end + 1)) }
       for part in parts { try add(part) }
     case .choice(let options):
@@ -78,14 +79,14 @@ struct RegexProgram: Sendable {
       if minCount == 0 { optional.append(reserve()) }
       let start = end
       try add(body)
-      // As in RE2, `x*` is `(x+)?` where x may be empty. That keeps the order of the matches.
+      // As in RE2, `x*` is compiled as `(x+)?` if x can be empty, which preserves match priority.
       let loops = minCount == 0 && !body.mayBeEmpty
       instructions.append(loops ? .jump(start - 1) : fork(again: start, done: end + 1))
     }
     for forkIndex in optional { instructions[forkIndex] = fork(again: forkIndex + 1, done: end) }
   }
 
-  /// Adds a place for an instruction whose target is not known yet.
+  /// Appends a placeholder for an instruction whose target is not known yet, and returns its index.
   private mutating func reserve() -> Int {
     instructions.append(.jump(0))
     return end - 1

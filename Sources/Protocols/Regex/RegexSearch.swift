@@ -1,20 +1,21 @@
 import Base
 
-/// Runs a program over a text on all of its ways at once, so that no character is read twice (Cox,
+/// Runs a program over a text on all paths in parallel, so that no character is read twice (Cox,
 /// "Regular Expression Matching: the Virtual Machine Approach", 2009).
 struct RegexSearch<Captures: CaptureStorage> {
   private let program: RegexProgram
   private let text: Bytes
-  /// The round in which each instruction was last reached. A second way to it can only do the same.
+  /// The round in which each instruction was last visited. A second visit in the same round is
+  /// redundant.
   private var lastVisitedRound: [Int]
   private var round = 0
   private var pending: [Thread] = []
-  /// The instructions that may still be visited. The search gives up when this is negative.
+  /// The number of instructions that may still be visited. The search aborts when it is negative.
   var budget = Int.max
 
   typealias Match = (range: Range<Int>, notes: Captures)
 
-  /// One way through the program, which waits for a character or has matched.
+  /// One path through the program, which is waiting for a character or has matched.
   private struct Thread {
     let instruction: Int
     let start: Int
@@ -31,7 +32,8 @@ struct RegexSearch<Captures: CaptureStorage> {
     lastVisitedRound = Array(repeating: -1, count: program.instructions.count + 1)
   }
 
-  /// Returns the first matches that do not overlap, without an empty one right behind another.
+  /// Returns the first non-overlapping matches, omitting an empty match directly after another
+  /// match.
   mutating func findAll(limit: Int) -> [Match] {
     var found: [Match] = []
     var start = 0
@@ -46,8 +48,8 @@ struct RegexSearch<Captures: CaptureStorage> {
     return found
   }
 
-  /// Returns the leftmost match at or behind an offset. With `acceptsAnyMatch` it is whichever is found
-  /// first.
+  /// Returns the leftmost match at or after an offset. With `acceptsAnyMatch`, returns the first
+  /// match found.
   mutating func find(from first: Int, acceptsAnyMatch: Bool) -> Match? {
     var threads: [Thread] = []
     var following: [Thread] = []
@@ -63,7 +65,7 @@ struct RegexSearch<Captures: CaptureStorage> {
       for thread in threads {
         guard thread.instruction < program.instructions.count else {
           match = (thread.start..<offset, thread.captures)
-          // The threads behind this one count less.
+          // The remaining threads have lower priority.
           break
         }
         if length > 0, case .consume(let set) = program.instructions[thread.instruction],
@@ -79,7 +81,8 @@ struct RegexSearch<Captures: CaptureStorage> {
     }
   }
 
-  /// Takes a thread as far as it gets without a character, and adds its ends in their order.
+  /// Advances a thread as far as possible without consuming a character, and appends the resulting
+  /// threads in priority order.
   private mutating func follow(_ thread: Thread, at offset: Int, into threads: inout [Thread]) {
     pending.append(thread)
     while var thread = pending.popLast() {
@@ -106,20 +109,19 @@ struct RegexSearch<Captures: CaptureStorage> {
   }
 }
 
-/// A thread remembers this about the groups that it has passed.
+/// Storage for the capture group offsets that a search thread has recorded.
 protocol CaptureStorage {
   init()
   mutating func save(_ offset: Int, in slot: Int)
 }
 
-/// Remembers nothing, so that a search without captures pays nothing for them.
+/// Stores nothing, so that a search without captures has no overhead.
 struct NoCaptures: CaptureStorage {
   func save(_ offset: Int, in slot: Int) {}
 }
 
 extension Bytes {
-  /// Decodes the UTF-8 at an offset. The length is 0 at the end, and 1 for a byte that begins no
-  /// scalar.
+  /// Decodes the UTF-8 scalar at an offset. The length is 0 at the end, and 1 for an invalid byte.
   func scalar(at offset: Int) -> (value: UInt32, length: Int) {
     guard offset < count else { return (0, 0) }
     guard self[offset] >= 0x80 else { return (UInt32(self[offset]), 1) }

@@ -1,6 +1,6 @@
 import Base
 
-/// These are Unicode's scripts, such as `Greek` and `Han` (UAX #24).
+/// The scalar ranges of the Unicode scripts, such as `Greek` and `Han` (UAX #24).
 enum Scripts {
   static let ranges: [String: CharacterClass.Ranges] = {
     var ranges: [String: CharacterClass.Ranges] = [:]

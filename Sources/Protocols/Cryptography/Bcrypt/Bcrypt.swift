@@ -3,14 +3,14 @@ internal import COpenSSL
 
 /// The password hash bcrypt (Provos and Mazières, 1999), in the text form that etcd stores.
 ///
-/// Each call takes about 60 ms at cost 10, and twice as long for each further step.
+/// Each call takes about 60 ms at cost 10, and twice as long for each increment of the cost.
 public enum Bcrypt {
   public static let costs = 4...31
   /// Bytes of a password beyond this have no effect on its hash.
   public static let passwordBytesMax = 72
 
   private static let saltBytes = 16
-  /// Where the salt and the checksum begin in `$2a$10$SALTCHECKSUM`, and its length.
+  /// The offsets of the salt and the checksum in `$2a$10$SALTCHECKSUM`, and its total length.
   private static let (saltStart, checksumStart, textBytes) = (7, 29, 60)
 
   /// Returns a hash with a new random salt.
@@ -58,7 +58,7 @@ public enum Bcrypt {
     }
   }
 
-  // MARK: - bcrypt's base64, which has another alphabet and no padding
+  // MARK: - bcrypt's Base64, which has a different alphabet and no padding
 
   private static let letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
   private static let (bcryptAlphabet, standardAlphabet) = (

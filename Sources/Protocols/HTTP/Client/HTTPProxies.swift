@@ -26,8 +26,8 @@ public struct HTTPProxies: Sendable {
     }
   }
 
-  /// Returns the proxy for a request, or nil for a direct connection. Loopback addresses are always
-  /// reached directly.
+  /// Returns the proxy for a request, or nil for a direct connection. Loopback addresses never use
+  /// a proxy.
   public func proxy(for url: URL) throws(HTTPProxy.Invalid) -> HTTPProxy? {
     let isLocal = url.host == "localhost" || IPAddress(url.host)?.isLoopback == true
     guard let variable = variables[url.scheme], !isLocal,

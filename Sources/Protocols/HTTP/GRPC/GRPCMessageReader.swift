@@ -1,33 +1,34 @@
 public import Base
 import Deflate
 
-/// Cuts messages out of a stream's DATA (grpc/doc/PROTOCOL-HTTP2.md, Length-Prefixed-Message).
+/// Splits a stream's DATA into gRPC messages (grpc/doc/PROTOCOL-HTTP2.md, Length-Prefixed-Message).
 ///
-/// A message that lies within one DATA frame shares its storage.
+/// A message that is contained in one DATA frame shares the frame's storage.
 public struct GRPCMessageReader: Sendable {
-  /// Largest message taken; etcd: `--max-request-bytes` + 512 KiB.
+  /// The maximum message size. etcd uses `--max-request-bytes` + 512 KiB.
   public let messageBytesMax: Int
   private let usesGzip: Bool
   private var partial = ByteBuffer()
-  /// Bytes of the message in `partial` once it is whole, with its prefix; nil until that has come.
+  /// The total size of the message in `partial`, including its prefix; nil until the prefix has
+  /// arrived.
   private var expectedBytes: Int?
-  /// At most so many bytes of room are made on the word of a message's prefix alone.
+  /// The maximum capacity that is reserved based only on the length prefix.
   private static let reservedBytesMax = 4 << 20
 
-  /// With `usesGzip`, messages that are marked as compressed are handed out decompressed.
+  /// With `usesGzip`, messages with the compressed flag are returned decompressed.
   public init(messageBytesMax: Int, usesGzip: Bool = false) {
     self.messageBytesMax = messageBytesMax
     self.usesGzip = usesGzip
   }
 
-  /// Whether the stream may end here: no message has begun.
+  /// Whether no partial message is buffered, so the stream may end here.
   public var isAtBoundary: Bool { partial.isEmpty }
 
-  /// Bytes kept of a message that is not whole yet.
+  /// The number of buffered bytes of an incomplete message.
   public var bufferedBytes: Int { partial.count }
 
-  /// The next message that is whole with `input`, the rest of what came; its bytes are taken off
-  /// the front. Nil: all of it is taken.
+  /// Consumes bytes from the front of `input` and returns the next complete message. Returns nil
+  /// after consuming all input without completing a message.
   ///
   /// Throws `resourceExhausted` for a message that is too large, before or after decompression,
   /// and `internalError` for one that cannot be decompressed.
@@ -59,7 +60,7 @@ public struct GRPCMessageReader: Sendable {
     }
   }
 
-  /// Appends the messages that `bytes` complete to `messages`.
+  /// Appends the messages completed by `bytes` to `messages`.
   public mutating func receive(
     _ bytes: Bytes, into messages: inout [Bytes]
   ) throws(GRPCStatus) {
@@ -70,7 +71,7 @@ public struct GRPCMessageReader: Sendable {
   static let prefixBytes = 5
   private static let compressedFlag: UInt8 = 1
 
-  /// Moves bytes to `partial` until it holds one message; whether it does.
+  /// Moves bytes to `partial` until it holds one message. Returns whether the message is complete.
   private mutating func fillPartial(from input: inout Bytes) throws(GRPCStatus) -> Bool {
     let totalBytes: Int
     if let known = expectedBytes {
@@ -79,7 +80,7 @@ public struct GRPCMessageReader: Sendable {
       appendToPartial(Self.prefixBytes - partial.count, from: &input)
       guard partial.count >= Self.prefixBytes else { return false }
       totalBytes = Self.prefixBytes + (try messageLength(partial.bytes))
-      // Else a long list's message is copied each time that it outgrows its room.
+      // Otherwise a large List response would be copied each time the buffer grows.
       partial.reserve(min(totalBytes, Self.reservedBytesMax) - partial.count)
       expectedBytes = totalBytes
     }
@@ -95,7 +96,7 @@ public struct GRPCMessageReader: Sendable {
     input = input.dropFirst(count)
   }
 
-  /// The length in a prefix of which five bytes are there.
+  /// Validates a five-byte prefix and returns the message length.
   private func messageLength(_ prefix: Bytes) throws(GRPCStatus) -> Int {
     guard prefix[0] == 0 || prefix[0] == Self.compressedFlag && usesGzip else {
       throw GRPCStatus(.internalError, "grpc: compressed flag set with identity or empty encoding")

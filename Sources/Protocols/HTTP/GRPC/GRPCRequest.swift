@@ -1,12 +1,13 @@
 public import Base
 
-/// Why a request is no gRPC call.
+/// The reason why a request is not a valid gRPC call.
 public enum GRPCRequestError: Error, Equatable, Sendable {
-  /// Not POST: answer with HTTP status 405.
+  /// The method is not POST. Respond with HTTP status 405.
   case notPost
-  /// Not `application/grpc`: answer with HTTP status 415 (PROTOCOL-HTTP2.md).
+  /// The content type is not `application/grpc`. Respond with HTTP status 415 (PROTOCOL-HTTP2.md).
   case notGRPC
-  /// The call's status; a `grpc-timeout` that is none, or an encoding that we lack.
+  /// The call fails with this status, because of a malformed `grpc-timeout` or an unsupported
+  /// encoding.
   case rejected(GRPCStatus)
 }
 
@@ -14,11 +15,11 @@ public enum GRPCRequestError: Error, Equatable, Sendable {
 public struct GRPCRequest: Equatable, Sendable {
   /// `/package.Service/Method`.
   public let path: Bytes
-  /// From `grpc-timeout`; nil: no deadline.
+  /// The value of `grpc-timeout`, or nil if there is no deadline.
   public let timeoutNanoseconds: UInt64?
-  /// Whether the call's messages may come compressed with gzip.
+  /// Whether the call's messages may be compressed with gzip.
   public let usesGzip: Bool
-  /// The header section as it came: the call's metadata.
+  /// The received header fields, which are the call's metadata.
   public let fields: HeaderFields
 
   public init(_ fields: HeaderFields) throws(GRPCRequestError) {
@@ -43,7 +44,7 @@ public struct GRPCRequest: Equatable, Sendable {
     }
   }
 
-  /// `application/grpc`, or that with "+subtype" or ";parameters" behind it.
+  /// Whether the type is `application/grpc`, optionally followed by "+subtype" or ";parameters".
   static func isGRPC(_ contentType: Bytes) -> Bool {
     let base = FieldName.applicationGRPC
     guard contentType.hasPrefix(base) else { return false }
@@ -52,7 +53,7 @@ public struct GRPCRequest: Equatable, Sendable {
     return next == UInt8(ascii: "+") || next == UInt8(ascii: ";")
   }
 
-  /// 1...8 digits and a unit: H, M, S, m, u or n. Saturates.
+  /// Parses a timeout of 1...8 digits and a unit (H, M, S, m, u or n). Saturates on overflow.
   public static func nanoseconds(timeout text: Bytes) -> UInt64? {
     guard (2...9).contains(text.count), let value = decimal(text.prefix(text.count - 1)) else {
       return nil
@@ -71,7 +72,7 @@ public struct GRPCRequest: Equatable, Sendable {
     return overflow ? .max : product
   }
 
-  /// The value of `grpc-timeout` for a deadline so far away, rounded up to at most 8 digits.
+  /// Formats a duration as a `grpc-timeout` value, rounded up to at most 8 digits.
   public static func timeoutValue(nanoseconds: UInt64) -> Bytes {
     var value = nanoseconds
     for (factor, unit) in [(1, "n"), (1000, "u"), (1000, "m"), (1000, "S"), (60, "M"), (60, "H")] {
@@ -82,13 +83,12 @@ public struct GRPCRequest: Equatable, Sendable {
     return "99999999H"
   }
 
-  /// The header section of a call by a client.
+  /// Returns the request headers for a client's call.
   ///
   /// - Parameters:
   ///   - path: `/package.Service/Method`.
   ///   - authority: host and port as dialled.
   ///   - scheme: `http` or `https`.
-  /// - Returns: what goes before the messages.
   public static func headers(path: Bytes, authority: Bytes, scheme: Bytes) -> HeaderFields {
     [
       FieldName.method: FieldName.post, FieldName.scheme: scheme, FieldName.path: path,

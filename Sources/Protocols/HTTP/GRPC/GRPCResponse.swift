@@ -1,8 +1,9 @@
 public import Base
 
-/// The answers of a gRPC server on one stream.
+/// Sending gRPC responses on a stream.
 extension HTTP2Connection {
-  /// A unary call's whole answer: headers unless they were sent, the message, status OK.
+  /// Sends the complete response of a unary call: the headers if not yet sent, the message, and
+  /// status OK.
   public mutating func sendUnaryResponse(stream: UInt32, _ message: Bytes) {
     guard let slot = streams.find(stream) else { return }
     if !streams[slot].hasSentHeaders { sendResponseHeaders(stream: stream) }
@@ -10,12 +11,12 @@ extension HTTP2Connection {
     sendTrailers(stream: stream, encoded: GRPCResponse.okBlock)
   }
 
-  /// Response headers of a call; once, before the first message.
+  /// Sends the response headers of a call. Call once, before the first message.
   public mutating func sendResponseHeaders(stream: UInt32) {
     sendHeaders(stream: stream, encoded: GRPCResponse.headersBlock, endStream: false)
   }
 
-  /// Ends a call: by trailers, or as "Trailers-Only" where no headers were sent before.
+  /// Ends a call with trailers, or with a "Trailers-Only" response if no headers were sent.
   public mutating func sendStatus(stream: UInt32, _ status: GRPCStatus) {
     if hasSentHeaders(stream: stream) {
       if status == .ok {

@@ -7,9 +7,10 @@ public enum GRPCStatusCode: UInt32, CaseIterable, Sendable {
   case unimplemented, internalError, unavailable, dataLoss, unauthenticated
 }
 
-/// How a call ended.
+/// The final status of a gRPC call.
 public struct GRPCStatus: Error, Hashable, Sendable {
-  /// A number, not a `GRPCStatusCode`: peers may send others, which count as `.unknown`.
+  /// A raw number, because peers may send codes outside `GRPCStatusCode`. Those count as
+  /// `.unknown`.
   public let code: UInt32
   /// Plain text; percent-encoded on the wire.
   public let message: String
@@ -25,7 +26,7 @@ public struct GRPCStatus: Error, Hashable, Sendable {
 
   public static let ok = GRPCStatus(.ok)
 
-  /// The status in a response's trailers, or in its only header section.
+  /// Reads the status from a response's trailers, or from its headers if it is "Trailers-Only".
   ///
   /// Without a valid `grpc-status` the HTTP status is mapped
   /// (grpc/doc/http-grpc-status-mapping.md).
@@ -60,7 +61,8 @@ public struct GRPCStatus: Error, Hashable, Sendable {
   }
 }
 
-/// `grpc-message` coding: printable ASCII but "%" stays, all else becomes %XX (PROTOCOL-HTTP2.md).
+/// The encoding of `grpc-message`: "%" and all bytes other than printable ASCII become %XX
+/// (PROTOCOL-HTTP2.md).
 enum PercentCoding {
   static func encode(_ bytes: Bytes) -> Bytes {
     let digits = Array("0123456789ABCDEF".utf8)
@@ -78,7 +80,7 @@ enum PercentCoding {
     return coded.take()
   }
 
-  /// Invalid escapes stay as they are, as the protocol asks.
+  /// Leaves invalid escapes unchanged, as the protocol requires.
   static func decode(_ bytes: Bytes) -> Bytes {
     var plain = ByteBuffer(capacity: bytes.count)
     var offset = 0

@@ -1,14 +1,14 @@
 import Base
 
-/// The fields that an encoder chose to refer to later (RFC 7541 §2.3.2, §4).
+/// The HPACK dynamic table (RFC 7541 §2.3.2, §4).
 struct DynamicTable: Sendable {
   struct Field: Sendable {
     let field: HeaderField
-    /// Whether name and value have only allowed characters: checked once, when the field came.
+    /// Whether the name and value contain only allowed characters. Checked once, on insertion.
     let isValid: Bool
   }
 
-  /// Sum over all entries of name, value and 32 (§4.1): 0...bytesMax.
+  /// The table size: name length + value length + 32 for each entry (§4.1). At most `bytesMax`.
   private(set) var bytes = 0
   private(set) var bytesMax: Int
   private var entries = Deque<Field>()
@@ -17,12 +17,13 @@ struct DynamicTable: Sendable {
     self.bytesMax = bytesMax
   }
 
-  /// The entry at `position` from the newest, or nil beyond the oldest.
+  /// Returns the entry at `position`, counted from the newest, or nil if out of range.
   subscript(position: Int) -> Field? {
     position < entries.count ? entries[position] : nil
   }
 
-  /// §4.4: evicts the oldest until the entry fits; one larger than the table empties it.
+  /// Evicts the oldest entries until the new one fits. An entry larger than the table empties it
+  /// (§4.4).
   mutating func insert(_ entry: Field) {
     let size = Self.size(entry)
     evict(downTo: bytesMax - size)
@@ -31,7 +32,7 @@ struct DynamicTable: Sendable {
     bytes += size
   }
 
-  /// §4.3.
+  /// Changes the maximum size and evicts entries as needed (§4.3).
   mutating func resize(to newMax: Int) {
     bytesMax = newMax
     evict(downTo: newMax)

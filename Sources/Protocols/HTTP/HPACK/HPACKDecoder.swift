@@ -1,33 +1,34 @@
 public import Base
 
-/// Decodes header blocks (RFC 7541) and keeps the dynamic table that their encoder builds up.
+/// Decodes header blocks (RFC 7541) and maintains the dynamic table.
 public struct HPACKDecoder: Sendable {
-  /// What a block stands for.
+  /// A decoded header block.
   public struct Section: Equatable, Sendable {
     public let fields: HeaderFields
-    /// Every name and value has only characters that RFC 9113 §8.2.1 allows.
+    /// Whether all names and values contain only characters that RFC 9113 §8.2.1 allows.
     public let isValid: Bool
-    /// The list passed its limit: it was read to its end, so that the table follows the encoder,
-    /// and no field of it was kept.
+    /// Whether the header list exceeded its limit. Its fields were discarded, but the block was
+    /// fully decoded to keep the table in sync.
     public let isTooLarge: Bool
   }
 
-  /// The size that we announced, an upper bound on what the encoder chooses.
+  /// The advertised table size, an upper bound on the size that the encoder chooses.
   public let tableBytesMax: Int
-  /// Largest section, as RFC 9113 §6.5.2 counts it.
+  /// The maximum header list size, as defined in RFC 9113 §6.5.2.
   public let listBytesMax: Int
   private var table: DynamicTable
-  /// Blocks seen lately: calls repeat the same bytes.
+  /// Recently decoded blocks. Repeated calls send identical bytes.
   private var cache: [CachedBlock] = []
   private var nextEvictionIndex = 0
-  /// Changes whenever an index may come to mean something else.
+  /// Incremented whenever the dynamic table changes.
   private var generation: UInt64 = 0
-  /// The generation after the block before: a table in motion is not worth caching.
+  /// The generation after the previous block. Blocks that use the table are not cached while it
+  /// keeps changing.
   private var lastGeneration: UInt64 = 0
 
   private struct CachedBlock {
     let block: Bytes
-    /// Nil: the block refers to nothing but the static table.
+    /// Nil if the block references only the static table.
     let generation: UInt64?
     let section: Section
   }
@@ -41,7 +42,8 @@ public struct HPACKDecoder: Sendable {
     table = DynamicTable(bytesMax: tableBytesMax)
   }
 
-  /// Decodes one whole block. After an error the table is lost and the decoder of no more use.
+  /// Decodes a complete block. After an error, the table is out of sync and the decoder is
+  /// unusable.
   public mutating func decode(_ block: Bytes) throws(HPACKError) -> Section {
     for cacheIndex in cache.indices where cache[cacheIndex].generation ?? generation == generation {
       if cache[cacheIndex].block == block { return cache[cacheIndex].section }
@@ -60,7 +62,7 @@ public struct HPACKDecoder: Sendable {
 
   private mutating func addToCache(_ block: Bytes, generation: UInt64?, _ section: Section) {
     guard block.count <= Self.cachedBlockBytesMax else { return }
-    // A copy: the block itself is a slice of a large read.
+    // Copy the block, because it is a slice of a large read buffer.
     var copy = ByteBuffer(capacity: block.count)
     copy.write(block)
     let entry = CachedBlock(block: copy.take(), generation: generation, section: section)
@@ -72,13 +74,13 @@ public struct HPACKDecoder: Sendable {
     }
   }
 
-  /// Bytes of the dynamic table, as §4.1 counts them.
+  /// The size of the dynamic table, as defined in §4.1.
   package var tableBytes: Int { table.bytes }
   /// The dynamic table, newest first.
   package var tableFields: [HeaderField] { table.fields }
 }
 
-/// One pass over one block.
+/// Parses one header block.
 private struct HeaderBlockParser {
   let block: Bytes
   var offset = 0
@@ -105,13 +107,13 @@ private struct HeaderBlockParser {
         isValid = isValid && entry.isValid
         try append(entry.field, listBytesMax)
       } else if first & 0xC0 == 0x40 {
-        // §6.2.1: literal that enters the table.
+        // §6.2.1: literal with incremental indexing.
         let entry = try literal(prefixBits: 6, table)
         table.insert(entry)
         changedTable = true
         try append(entry.field, listBytesMax)
       } else if first & 0xE0 == 0x20 {
-        // §6.3, and §4.2: only at the beginning of a block.
+        // §6.3: table size update, allowed only at the start of a block (§4.2).
         let size = try integer(prefixBits: 5)
         guard listBytes == 0, size <= UInt32(clamping: tableBytesMax) else {
           throw .badTableSize(size)
@@ -119,7 +121,7 @@ private struct HeaderBlockParser {
         table.resize(to: Int(size))
         changedTable = true
       } else {
-        // §6.2.2 and §6.2.3: literal that stays out.
+        // §6.2.2 and §6.2.3: literal without indexing.
         try append(try literal(prefixBits: 4, table).field, listBytesMax)
       }
     }
@@ -169,7 +171,7 @@ private struct HeaderBlockParser {
     return DynamicTable.Field(field: HeaderField(name, value), isValid: isValidField)
   }
 
-  /// §5.1; at most 2^32-1 in at most five further octets.
+  /// Reads an integer (§5.1) of at most 2^32-1, with at most five continuation octets.
   private mutating func integer(prefixBits: UInt8) throws(HPACKError) -> UInt32 {
     let prefixMax = UInt64(1) << UInt64(prefixBits) - 1
     guard offset < block.count else { throw .truncated }
@@ -189,7 +191,7 @@ private struct HeaderBlockParser {
     throw .integerTooLarge
   }
 
-  /// §5.2. Copied: what is kept of a section must not keep the read that it came in.
+  /// Reads a string (§5.2). Returns a copy, so that stored fields do not retain the read buffer.
   private mutating func string() throws(HPACKError) -> Bytes {
     guard offset < block.count else { throw .truncated }
     let isHuffman = block[offset] & 0x80 != 0

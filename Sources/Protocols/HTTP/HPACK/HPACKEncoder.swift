@@ -2,18 +2,20 @@ public import Base
 
 /// Encodes header sections (RFC 7541) without ever using the dynamic table.
 ///
-/// So a block may be encoded before its time, sent again and in any order: trailers queue behind
-/// data, and equal responses are the same bytes. What it costs is some bytes on the wire.
+/// A block can therefore be encoded in advance, reused and sent in any order: trailers can be
+/// queued after data, and equal responses have identical bytes. The cost is a few more bytes on the
+/// wire.
 public enum HPACKEncoder {
-  /// The block of `fields`.
+  /// Returns the header block for `fields`.
   public static func encode(_ fields: HeaderFields) -> Bytes {
     var buffer = ByteBuffer(capacity: 128)
     encode(fields, into: &buffer)
     return buffer.take()
   }
 
-  /// Appends the block of `fields`: an index where the static table has name and value, else a
-  /// literal without indexing (§6.2.2), never indexed where the value is a secret (§6.2.3, §7.1.3).
+  /// Appends the header block for `fields`. Uses an index if the static table has the name and
+  /// value, otherwise a literal without indexing (§6.2.2). Secrets are marked as never indexed
+  /// (§6.2.3, §7.1.3).
   public static func encode(_ fields: HeaderFields, into buffer: inout ByteBuffer) {
     for field in fields {
       let known = StaticTable.index(of: field)
@@ -28,7 +30,7 @@ public enum HPACKEncoder {
     }
   }
 
-  /// §5.1: an integer behind `flags` in the first octet's upper bits.
+  /// Writes an integer (§5.1), with `flags` in the upper bits of the first octet.
   package static func write(
     integer value: UInt32, prefixBits: UInt8, flags: UInt8, into buffer: inout ByteBuffer
   ) {
@@ -41,7 +43,7 @@ public enum HPACKEncoder {
     buffer.write(varint: UInt64(value - prefixMax))
   }
 
-  /// §5.2: Huffman-coded where that is shorter.
+  /// Writes a string (§5.2), Huffman-coded if that is shorter.
   static func write(string text: Bytes, into buffer: inout ByteBuffer) {
     let coded = HuffmanCoding.encodedLength(text)
     if coded < text.count {

@@ -1,17 +1,17 @@
-/// Why a header block cannot be decoded (RFC 7541).
+/// An error in decoding a header block (RFC 7541).
 public enum HPACKError: Error, Equatable, Sendable {
   /// The block ends inside a representation.
   case truncated
-  /// An integer beyond 2^32-1 or with needless octets (§5.1).
+  /// An integer exceeds 2^32-1 or has too many octets (§5.1).
   case integerTooLarge
   /// Index 0, or one beyond both tables (§2.3.3).
   case badIndex(UInt32)
   /// A Huffman-coded string with EOS inside or wrong padding (§5.2).
   case badHuffman
-  /// A table size update above what we announced, or not at the block's start (§4.2, §6.3).
+  /// A table size update exceeds the advertised limit or is not at the start of the block (§4.2,
+  /// §6.3).
   case badTableSize(UInt32)
-  /// Several times as many octets as a list may have: decoding it to the end would be work for
-  /// nothing.
+  /// The header list is several times larger than the limit, so decoding is aborted.
   case listTooLarge
 }
 

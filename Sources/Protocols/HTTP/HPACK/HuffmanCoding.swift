@@ -2,7 +2,7 @@ import Base
 
 /// Strings in HPACK's Huffman code (RFC 7541 §5.2).
 enum HuffmanCoding {
-  /// Bytes that `encode` writes for `text`.
+  /// Returns the number of bytes that `encode` writes for `text`.
   static func encodedLength(_ text: Bytes) -> Int {
     let lengths = HuffmanTable.lengths
     var bits = 0
@@ -31,9 +31,9 @@ enum HuffmanCoding {
     }
   }
 
-  /// The text that `coded` stands for.
+  /// Decodes a Huffman-coded string.
   ///
-  /// Throws `badHuffman` on EOS or a padding that is not its beginning.
+  /// Throws `badHuffman` on EOS, or if the padding is not a prefix of EOS.
   static func decode(_ coded: Bytes) throws(HPACKError) -> Bytes {
     let table = DecodeTable.shared
     var text: [UInt8] = []
@@ -49,7 +49,7 @@ enum HuffmanCoding {
         offset += 1
       }
       if bits == 0 { return Bytes(text) }
-      // A padding of up to seven ones lies above every code word of its length or shorter.
+      // Padding of up to seven ones is greater than every code word of that length or shorter.
       if offset == coded.count && bits < 8 && isPadding(window, bits) { return Bytes(text) }
       let (symbol, length) = table.lookUp(UInt32(truncatingIfNeeded: window >> 32))
       guard length <= bits, symbol < 256 else { throw .badHuffman }
@@ -63,12 +63,13 @@ enum HuffmanCoding {
     window >> UInt64(64 - bits) == (1 << UInt64(bits)) - 1
   }
 
-  /// The code is canonical: words of one length are consecutive numbers, longer ones lie above.
+  /// The decoding table. The code is canonical: code words of one length are consecutive, and
+  /// longer ones are greater.
   private struct DecodeTable {
-    /// Per length that occurs: the first word of greater length, aligned to 32 bits.
+    /// For each code length in use, the first longer code word, left-aligned to 32 bits.
     var limits: [UInt32] = []
     var lengths: [Int] = []
-    /// Per length: what to add to a word to get its place in `symbols`.
+    /// For each code length, the offset to add to a code word to get its index in `symbols`.
     var bases: [Int] = []
     var symbols: [UInt16] = []
 
@@ -87,10 +88,10 @@ enum HuffmanCoding {
       }
     }
 
-    /// The symbol whose code word begins `window`, and its length in bits.
+    /// Returns the symbol whose code word is at the start of `window`, and its length in bits.
     func lookUp(_ window: UInt32) -> (symbol: UInt16, length: Int) {
       var row = 0
-      // The longest words fill the code space: the last row takes what is left, all ones included.
+      // The longest code words fill the code space, so the last row covers all remaining values.
       while row < limits.count - 1 && window >= limits[row] { row += 1 }
       let length = lengths[row]
       let word = Int(window >> UInt32(32 - length))

@@ -1,10 +1,10 @@
 import Base
 
-/// The fields that every HPACK decoder knows (RFC 7541, appendix A): indices 1...61.
+/// The HPACK static table (RFC 7541, appendix A), with indices 1...61.
 enum StaticTable {
   static let count = 61
 
-  /// Index 1 stands at place 0.
+  /// HPACK index 1 is array element 0.
   static let fields: [HeaderField] = [
     HeaderField(":authority", ""), HeaderField(":method", "GET"), HeaderField(":method", "POST"),
     HeaderField(":path", "/"), HeaderField(":path", "/index.html"), HeaderField(":scheme", "http"),
@@ -41,7 +41,7 @@ enum StaticTable {
     return indices
   }()
 
-  /// The index of a name, and whether the value under it is the same too.
+  /// Returns the index of the field's name, and whether the value at that index also matches.
   static func index(of field: HeaderField) -> (index: Int, valueMatches: Bool)? {
     guard let first = indexOfName[field.name] else { return nil }
     var index = first

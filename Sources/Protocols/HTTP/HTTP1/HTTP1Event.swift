@@ -3,17 +3,17 @@ public import Base
 /// The head of a request (RFC 9112 §3). Field names are lower case.
 public struct HTTP1RequestHead: Equatable, Sendable {
   public let method: Bytes
-  /// As on the request line: mostly `/path?query`.
+  /// The request target, usually `/path?query`.
   public let target: Bytes
-  /// 0 or 1, of HTTP/1.x.
+  /// The x of HTTP/1.x: 0 or 1.
   public let minorVersion: UInt8
   public let fields: HeaderFields
-  /// Whether the client takes a further response on this connection.
+  /// Whether the client keeps the connection open after the response.
   public let keepAlive: Bool
-  /// `Expect: 100-continue`: the client waits for that before it sends the body.
+  /// Whether the client sent `Expect: 100-continue` and waits before it sends the body.
   public let expectsContinue: Bool
 
-  /// The length of the body, where the client tells it before.
+  /// The length of the body, if the client declared it.
   public var contentLength: UInt64? { fields[FieldName.contentLength].flatMap(decimal) }
 }
 
@@ -22,41 +22,42 @@ public struct HTTP1ResponseHead: Equatable, Sendable {
   public let status: StatusCode
   public let minorVersion: UInt8
   public let fields: HeaderFields
-  /// Whether the server takes a further request on this connection.
+  /// Whether the server accepts another request on this connection.
   public let keepAlive: Bool
 }
 
-/// What came in on an HTTP/1.1 connection, in order: a head, body parts, `.end`, and again.
+/// An event parsed from an HTTP/1.1 connection. Each message yields a head, body parts and `.end`.
 public enum HTTP1Event: Equatable, Sendable {
   case request(HTTP1RequestHead)
   case response(HTTP1ResponseHead)
-  /// Part of a body, chunk framing removed, sharing the storage of what was received.
+  /// Part of a body, without chunk framing. Shares the storage of the received bytes.
   case body(Bytes)
   /// The message is complete. Trailer fields are dropped, as RFC 9110 §6.5.1 allows.
   case end
-  /// Nothing further can be read; a server answers `HTTP1Error.status` and closes.
+  /// Parsing cannot continue. A server responds with `HTTP1Error.status` and closes the connection.
   case failed(HTTP1Error)
 }
 
-/// What the peer did that ends an HTTP/1.1 connection.
+/// A protocol violation by the peer that ends an HTTP/1.1 connection.
 public enum HTTP1Error: Error, Equatable, Sendable {
   case badStartLine
-  /// Another version than HTTP/1.0 and HTTP/1.1.
+  /// The version is neither HTTP/1.0 nor HTTP/1.1.
   case badVersion
   /// Folding, a space before the colon, a forbidden character (RFC 9112 §5).
   case badField
   case headTooLarge
-  /// Several or malformed lengths, or a length beside chunks: request smuggling (RFC 9112 §6.3).
+  /// `Content-Length` is repeated, malformed or combined with chunked encoding, which could allow
+  /// request smuggling (RFC 9112 §6.3).
   case badLength
   /// A transfer coding other than chunked.
   case unsupportedCoding
   case badChunk
-  /// A request of HTTP/1.1 without `Host`, or with two (RFC 9112 §3.2).
+  /// An HTTP/1.1 request has no `Host`, or a request has several (RFC 9112 §3.2).
   case badHost
   /// The connection ended inside a message.
   case truncated
 
-  /// What a server answers before it closes.
+  /// The status that a server sends before it closes the connection.
   public var status: StatusCode {
     switch self {
     case .badStartLine, .badField, .badLength, .badChunk, .badHost, .truncated: .badRequest
@@ -67,13 +68,16 @@ public enum HTTP1Error: Error, Equatable, Sendable {
   }
 }
 
-/// Bounds on one HTTP/1.1 connection.
+/// Limits for an HTTP/1.1 connection.
 public struct HTTP1Limits: Equatable, Sendable {
-  /// Start line and fields together: 1 MiB and the 4 KiB that Go's servers let pass on top.
+  /// The maximum size of the start line and fields: 1 MiB, plus the extra 4 KiB that Go's servers
+  /// allow.
   public var headBytesMax = 1 << 20 + 4_096
-  /// As many as HTTP/2 lets into 1 MiB, where each costs 32 bytes more than its characters.
+  /// The maximum number of fields: as many as fit into 1 MiB in HTTP/2, with 32 bytes of overhead
+  /// each.
   public var fieldsMax = 1 << 15
-  /// One chunk-size line with its extensions (CVE-2023-39326), and all trailers.
+  /// The maximum size of a chunk-size line with its extensions (CVE-2023-39326), and of all
+  /// trailers.
   public var chunkLineBytesMax = 4_096
 
   public init() {}

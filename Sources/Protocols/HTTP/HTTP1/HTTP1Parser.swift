@@ -7,16 +7,17 @@ public import Base
 //     │                                       └ untilClose (client) │
 //     └───────────────────────── .end ◀─────────────────────────────┘
 
-/// Reads the messages of one HTTP/1.1 connection (RFC 9112), however the bytes are cut.
+/// Incrementally parses the messages of one HTTP/1.1 connection (RFC 9112).
 ///
-/// Lines end in CRLF only: readers that take a bare LF disagree with others about message borders.
-/// Only a response's head may have them (§2.2), as servers that are a line of shell write it so.
+/// Lines must end in CRLF, because parsers that accept a bare LF disagree with others about message
+/// boundaries. A bare LF is allowed only in a response head (§2.2), where minimal shell-script
+/// servers use it.
 public struct HTTP1Parser: Sendable {
   public enum Role: Sendable { case server, client }
 
   public let role: Role
   public let limits: HTTP1Limits
-  /// Of a client: the next response answers a HEAD and has no body whatever its fields say.
+  /// Client only: the next response has no body regardless of its fields, as for a HEAD request.
   public var nextResponseHasNoBody = false
   private var state = State.startLine
   private var line = ByteBuffer()
@@ -40,12 +41,12 @@ public struct HTTP1Parser: Sendable {
     self.limits = limits
   }
 
-  /// Whether no byte of a further message has been read.
+  /// Whether no byte of the next message has been read.
   public var isBetweenMessages: Bool {
     if case .startLine = state { headBytes == 0 } else { false }
   }
 
-  /// Takes bytes as they came and appends to `events`. After `.failed` further bytes are ignored.
+  /// Parses received bytes and appends to `events`. Input after `.failed` is ignored.
   public mutating func receive(_ bytes: Bytes, into events: inout [HTTP1Event]) {
     var input = bytes
     do throws(HTTP1Error) {
@@ -59,7 +60,7 @@ public struct HTTP1Parser: Sendable {
     }
   }
 
-  /// The peer ended the connection: completes a body that lasts until then.
+  /// Handles the end of the stream, which completes a body that is delimited by connection close.
   public mutating func receiveEnd(into events: inout [HTTP1Event]) {
     switch state {
     case .untilClose:
@@ -134,7 +135,7 @@ public struct HTTP1Parser: Sendable {
     guard headBytes <= headLimit else { throw isChunked ? .badChunk : .headTooLarge }
     let part = input.prefix(consumed)
     input = input.dropFirst(consumed)
-    // A line that came in one piece is not copied.
+    // A line that arrived in one piece is not copied.
     let isFirst = line.isEmpty
     if !isComplete || !isFirst { line.write(part) }
     guard isComplete else { return nil }
@@ -169,7 +170,7 @@ public struct HTTP1Parser: Sendable {
       digits += 1
     }
     guard digits > 0 else { throw .badChunk }
-    // RFC 9112 §7.1.1: extensions behind ";" are ignored; space around it is tolerated.
+    // RFC 9112 §7.1.1: extensions after ";" are ignored, and surrounding space is tolerated.
     guard digits == text.count || [UInt8(ascii: ";"), 0x20, 0x09].contains(text[digits]) else {
       throw .badChunk
     }
@@ -194,7 +195,7 @@ public struct HTTP1Parser: Sendable {
         return
       }
       events.append(.response(head))
-      // The other protocol's bytes are handed on as a body that has no end.
+      // Bytes of the upgraded protocol are delivered as a body of unlimited length.
       if head.status == .switchingProtocols { return try startBody(.untilClose, &events) }
       let isBodiless = nextResponseHasNoBody || head.status.forbidsBody
       nextResponseHasNoBody = false

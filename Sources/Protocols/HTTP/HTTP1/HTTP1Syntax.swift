@@ -1,6 +1,6 @@
 import Base
 
-/// How a message's body ends (RFC 9112 §6.3).
+/// How the end of a message body is determined (RFC 9112 §6.3).
 enum HTTP1BodyFraming: Equatable {
   case length(UInt64)
   case chunked
@@ -9,7 +9,7 @@ enum HTTP1BodyFraming: Equatable {
 
 /// The grammar of start lines and fields (RFC 9112 §3-6).
 enum HTTP1Syntax {
-  /// Made once: a literal allocates at each use.
+  /// Allocated once, because a literal allocates on each use.
   private enum Name {
     static let host = Bytes("host")
     static let expect = Bytes("expect")
@@ -70,7 +70,7 @@ enum HTTP1Syntax {
     return HeaderField(lowercased(line.prefix(colon)), value)
   }
 
-  /// Nil: the fields say nothing about a body.
+  /// Returns nil if the fields specify no body framing.
   static func bodyFraming(_ fields: HeaderFields) throws(HTTP1Error) -> HTTP1BodyFraming? {
     let lengths = fields.values(of: FieldName.contentLength)
     let codings = fields.values(of: Name.transferEncoding)
@@ -121,7 +121,8 @@ enum HTTP1Syntax {
     return Bytes(text.array.map { (0x41...0x5A).contains($0) ? $0 | 0x20 : $0 })
   }
 
-  /// Where the next space stands; the line's end, or behind it, where there is none.
+  /// Returns the offset of the next space. If there is none, returns an offset at or past the end
+  /// of the line.
   private static func spaceOffset(_ line: Bytes, from start: Int) -> Int {
     line.firstOffset(from: start) { $0 == 0x20 } ?? max(start, line.count)
   }

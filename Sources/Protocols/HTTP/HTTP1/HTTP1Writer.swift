@@ -2,13 +2,13 @@ public import Base
 
 /// Writes the messages of an HTTP/1.1 connection (RFC 9112) into a buffer.
 public enum HTTP1Writer {
-  // Made once: a literal allocates at each use.
+  // Allocated once, because a literal allocates on each use.
   private static let okLine = Bytes("HTTP/1.1 200 OK\r\n")
   private static let lengthStart = Bytes("content-length: ")
   private static let nameEnd = Bytes(": ")
   private static let lineEnd = Bytes("\r\n")
 
-  /// A request line, `fields` as they are, and the empty line behind them.
+  /// Writes a request line, `fields` unchanged, and an empty line.
   public static func writeRequest(
     method: Bytes, target: Bytes, _ fields: HeaderFields, into buffer: inout ByteBuffer
   ) {
@@ -20,7 +20,7 @@ public enum HTTP1Writer {
     buffer.write(lineEnd)
   }
 
-  /// A status line, `fields` as they are, and the empty line behind them.
+  /// Writes a status line, `fields` unchanged, and an empty line.
   public static func writeResponse(
     _ status: StatusCode, _ fields: HeaderFields, into buffer: inout ByteBuffer
   ) {
@@ -33,8 +33,8 @@ public enum HTTP1Writer {
     buffer.write(status == .ok ? okLine : Bytes("HTTP/1.1 \(status.rawValue) \(status.reason)\r\n"))
   }
 
-  /// A whole response: `content-length` and, where the connection ends behind it,
-  /// `connection: close` are added. For a HEAD request only the head is written.
+  /// Writes a complete response. Adds `content-length`, and `connection: close` unless `keepAlive`
+  /// is set. Omits the body for a HEAD request.
   public static func writeResponse(
     _ status: StatusCode, _ fields: HeaderFields, body: Bytes, keepAlive: Bool,
     isHead: Bool = false, into buffer: inout ByteBuffer
@@ -51,7 +51,8 @@ public enum HTTP1Writer {
     if !isHead && !status.forbidsBody { buffer.write(body) }
   }
 
-  /// One chunk (RFC 9112 §7.1); nothing for empty bytes, which would end the body.
+  /// Writes one chunk (RFC 9112 §7.1). Skips empty input, because an empty chunk would end the
+  /// body.
   public static func writeChunk(_ bytes: Bytes, into buffer: inout ByteBuffer) {
     guard !bytes.isEmpty else { return }
     buffer.write(String(bytes.count, radix: 16))
@@ -64,7 +65,7 @@ public enum HTTP1Writer {
     buffer.write("0\r\n\r\n")
   }
 
-  /// The answer to `Expect: 100-continue`.
+  /// Writes the interim response to `Expect: 100-continue`.
   public static func writeContinue(into buffer: inout ByteBuffer) {
     buffer.write("HTTP/1.1 100 Continue\r\n\r\n")
   }
@@ -78,7 +79,7 @@ public enum HTTP1Writer {
     }
   }
 
-  /// RFC 9110 §5.5: CR, LF and NUL become spaces, so that no value can begin a line of its own.
+  /// Replaces CR, LF and NUL with spaces to prevent header injection (RFC 9110 §5.5).
   private static func writeValue(_ value: Bytes, into buffer: inout ByteBuffer) {
     guard value.hasBreak else { return buffer.write(value) }
     for offset in 0..<value.count {

@@ -1,4 +1,5 @@
-/// How much of something a peer may still do: spent by it, regained by useful work and by time.
+/// A budget that limits potentially abusive actions of a peer. Useful work and elapsed time
+/// replenish it.
 struct AbuseBudget: Sendable {
   let max: Int
   private(set) var remaining: Int
@@ -8,7 +9,7 @@ struct AbuseBudget: Sendable {
     remaining = max
   }
 
-  /// Whether there was enough left.
+  /// Returns whether the remaining budget was sufficient.
   mutating func spend(_ amount: Int = 1) -> Bool {
     remaining -= amount
     return remaining >= 0

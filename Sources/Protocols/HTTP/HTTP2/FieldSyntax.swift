@@ -1,8 +1,8 @@
 import Base
 
-/// Which characters names and values may have (RFC 9113 §8.2.1).
+/// Validates the characters of header names and values (RFC 9113 §8.2.1).
 enum FieldSyntax {
-  /// A lower-case token, or one behind ":".
+  /// Whether the name is a lowercase token, optionally prefixed with ":".
   static func isValidName(_ name: Bytes) -> Bool {
     let start = !name.isEmpty && name[0] == UInt8(ascii: ":") ? 1 : 0
     guard name.count > start else { return false }

@@ -24,15 +24,15 @@ enum FrameFlags {
   static let priority: UInt8 = 0x20
 }
 
-/// The nine bytes before every payload (RFC 9113 §4.1).
+/// The nine-byte header of every frame (RFC 9113 §4.1).
 struct FrameHeader: Equatable {
   static let bytes = 9
 
-  /// Payload bytes: 0..<2^24.
+  /// The payload length: 0..<2^24.
   var length: Int
   var type: UInt8
   var flags: UInt8
-  /// 0..<2^31; 0 is the connection.
+  /// The stream ID: 0..<2^31. 0 refers to the connection.
   var stream: UInt32
 
   init(length: Int, type: UInt8, flags: UInt8 = 0, stream: UInt32) {
@@ -42,7 +42,7 @@ struct FrameHeader: Equatable {
     self.stream = stream
   }
 
-  /// Reads a header at the start of `bytes`, which must have nine.
+  /// Reads a header from the start of `bytes`, which must have at least nine bytes.
   init(_ bytes: Bytes) {
     length = Int(bytes[0]) << 16 | Int(bytes[1]) << 8 | Int(bytes[2])
     type = bytes[3]
@@ -62,7 +62,7 @@ struct FrameHeader: Equatable {
 }
 
 extension Bytes {
-  /// The 32 bits at `offset`, which must be there.
+  /// Reads the big-endian 32-bit value at `offset`, which must be in bounds.
   func bigEndian32(at offset: Int) -> UInt32 {
     UInt32(self[offset]) << 24 | UInt32(self[offset + 1]) << 16
       | UInt32(self[offset + 2]) << 8 | UInt32(self[offset + 3])

@@ -1,6 +1,6 @@
 import Base
 
-/// DATA frames, short ones as a whole and long ones as their bytes come.
+/// Receiving DATA frames. Short frames are delivered complete, long frames incrementally.
 extension HTTP2Connection {
   mutating func receiveData(
     _ header: FrameHeader, _ payload: Bytes
@@ -18,12 +18,12 @@ extension HTTP2Connection {
 
   private enum DataAdmission {
     case accepted(slot: Int)
-    /// The stream is gone, perhaps just now, which the event tells.
+    /// The stream is closed. The event is set if this frame caused the stream to close.
     case discarded(HTTP2Event?)
   }
 
-  /// Counts a DATA frame, of which `bodyBytes` are no padding, against the windows and what its
-  /// stream may still get.
+  /// Charges a DATA frame to the flow-control windows and the stream's remaining content length.
+  /// `bodyBytes` excludes padding.
   private mutating func admitData(
     _ header: FrameHeader, bodyBytes: Int
   ) throws(HTTP2ConnectionError) -> DataAdmission {
@@ -65,7 +65,7 @@ extension HTTP2Connection {
     return .accepted(slot: slot)
   }
 
-  /// The last byte of an admitted frame has been handed on.
+  /// Updates the stream after the last byte of an accepted frame has been delivered.
   private mutating func finishData(_ header: FrameHeader, _ slot: Int) {
     if header.has(FrameFlags.endStream) {
       closeRemote(slot)
@@ -93,14 +93,14 @@ extension HTTP2Connection {
     }
   }
 
-  /// Hands on what has come of a long frame.
+  /// Delivers the received part of a long frame.
   mutating func receiveLongData(_ input: inout Bytes) -> HTTP2Event? {
     guard var data = longData else { return nil }
     let part = input.prefix(data.remaining)
     input = input.dropFirst(part.count)
     data.remaining -= part.count
     longData = data.remaining == 0 ? nil : data
-    // Its stream may be gone since the frame began.
+    // The stream may have been closed since the frame started.
     guard data.isAccepted, let slot = streams.find(data.header.stream) else { return nil }
     if data.remaining == 0 { finishData(data.header, slot) }
     let endsHere = data.remaining == 0 && data.header.has(FrameFlags.endStream)

@@ -1,10 +1,10 @@
 public import Base
 
-/// The scheduler: whose queued bytes go out next.
+/// The output scheduler, which serves streams with queued data in round-robin order.
 extension HTTP2Connection {
-  /// What is to be written now, or nil: control frames and headers first, then the queues of all
-  /// streams in turn, one frame each, up to `HTTP2Limits.outputBytesMax`. Call it again once
-  /// that much is written.
+  /// Returns the next bytes to write, or nil: control frames and headers first, then one frame per
+  /// stream in round-robin order, up to `HTTP2Limits.outputBytesMax`. Call it again after writing
+  /// the result.
   public mutating func takeOutput(into events: inout [HTTP2Event]) -> Bytes? {
     while sendWindow > 0, output.count < limits.outputBytesMax, let stream = readyStreams.popFirst()
     {
@@ -16,7 +16,8 @@ extension HTTP2Connection {
       writeNextFrame(slot, &events)
     }
     guard !output.isEmpty else {
-      // Made ready for an answer that did not come: an idle connection holds no buffer.
+      // Release capacity that was reserved but not used, so that an idle connection holds no
+      // buffer.
       if lastOutputBytes > 4_096 { output = ByteBuffer() }
       return nil
     }
@@ -24,12 +25,13 @@ extension HTTP2Connection {
     return output.take()
   }
 
-  /// Whether `takeOutput` would give something.
+  /// Whether `takeOutput` would return bytes.
   public var hasOutput: Bool {
     !output.isEmpty || (sendWindow > 0 && readyStreams.count > staleReadyCount)
   }
 
-  /// One DATA frame of one stream, and its end where the queue is then empty.
+  /// Writes one DATA frame of a stream, and ends the stream if it is finished and its queue is
+  /// empty.
   private mutating func writeNextFrame(_ slot: Int, _ events: inout [HTTP2Event]) {
     let stream = streams[slot].id
     let window = min(streams[slot].sendWindow, sendWindow)
@@ -54,7 +56,7 @@ extension HTTP2Connection {
     }
   }
 
-  /// Moves `length` queued bytes to the output: their only copy.
+  /// Moves `length` queued bytes to the output. This is the only time they are copied.
   private mutating func dequeue(_ slot: Int, _ length: Int) {
     streams[slot].queuedBytes -= length
     var remaining = length
@@ -66,7 +68,7 @@ extension HTTP2Connection {
     }
   }
 
-  /// Gives the stream a place at the end of the round where it has bytes and a window for them.
+  /// Appends the stream to `readyStreams` if it has queued bytes and an open window.
   mutating func schedule(_ slot: Int) {
     guard !streams[slot].isScheduled, streams[slot].queuedBytes > 0, streams[slot].sendWindow > 0
     else { return }
@@ -74,7 +76,8 @@ extension HTTP2Connection {
     readyStreams.append(streams[slot].id)
   }
 
-  /// A stream in the round is gone. Its id stays there and is skipped, but not without bound.
+  /// Records that a stream in `readyStreams` was closed. Its ID stays and is skipped until too many
+  /// stale IDs accumulate.
   mutating func markReadyEntryStale() {
     staleReadyCount += 1
     guard staleReadyCount > 64, staleReadyCount > readyStreams.count / 2 else { return }

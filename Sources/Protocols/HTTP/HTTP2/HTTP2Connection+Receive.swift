@@ -1,15 +1,15 @@
 public import Base
 
-/// Cutting bytes into frames, and the frames that concern no header section.
+/// Frame parsing, and handling of control frames.
 extension HTTP2Connection {
-  /// What `input` brings next; its bytes are taken off the front. Nil: all of it is taken. Behind
-  /// `.failed` nothing comes any more.
+  /// Consumes bytes from the front of `input` and returns the next event, or nil when all input is
+  /// consumed. No event follows `.failed`.
   public mutating func next(from input: inout Bytes) -> HTTP2Event? {
     if let stream = unreportedRefusedStreams.popFirst() {
       return .reset(stream: stream, .refusedStream)
     }
     guard !isFailed else { return nil }
-    // An idle connection holds no buffer; one that is asked answers about as much as last time.
+    // An idle connection holds no buffer. Expect about as much output as last time.
     if output.isEmpty, !input.isEmpty { output.reserve(lastOutputBytes) }
     do throws(HTTP2ConnectionError) {
       if prefaceRemaining > 0 { try receivePreface(&input) }
@@ -22,7 +22,7 @@ extension HTTP2Connection {
     }
   }
 
-  /// Appends all that `bytes` bring to `events`.
+  /// Parses `bytes` and appends all resulting events to `events`.
   public mutating func receive(_ bytes: Bytes, into events: inout [HTTP2Event]) {
     var input = bytes
     while let event = next(from: &input) { events.append(event) }
@@ -36,8 +36,8 @@ extension HTTP2Connection {
     input = input.dropFirst(part.count)
   }
 
-  /// Takes one frame, or what there is of it. One that lies whole in `input` is read in place; only
-  /// a short one that is cut by its end is copied.
+  /// Consumes one frame, or the available part of it. A complete frame is read in place; only a
+  /// short, incomplete frame is copied.
   private mutating func receiveFrame(
     _ input: inout Bytes
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
@@ -76,7 +76,7 @@ extension HTTP2Connection {
     input = input.dropFirst(missing)
   }
 
-  /// What can be said before the payload is there.
+  /// Validates a frame header before its payload has arrived.
   private func check(_ header: FrameHeader) throws(HTTP2ConnectionError) {
     guard header.length <= limits.frameBytesMax else {
       throw .frameTooLarge(bytes: header.length)
@@ -123,7 +123,7 @@ extension HTTP2Connection {
     try requireBudget(controlBudget.spend(amount), .controlFlood)
   }
 
-  /// Whether nobody has used `stream` yet (RFC 9113 §5.1, idle).
+  /// Whether `stream` has not been opened yet (RFC 9113 §5.1, idle).
   func isIdle(_ stream: UInt32) -> Bool {
     let isPeerInitiated = (stream & 1 == 1) == (role == .server)
     return isPeerInitiated ? stream > lastPeerStream : role == .server || stream >= nextStream
@@ -149,7 +149,8 @@ extension HTTP2Connection {
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     guard header.stream != 0 else { throw .badStream(type: header.type, stream: 0) }
     try spendControl()
-    // RFC 9113 §5.3.2: priorities are deprecated and ignored; §6.3: the size is not.
+    // Priorities are deprecated and ignored (RFC 9113 §5.3.2), but the frame size is still checked
+    // (§6.3).
     guard payload.count == 5 else {
       guard !isIdle(header.stream) else {
         throw .badFrameSize(type: header.type, bytes: payload.count)
@@ -187,7 +188,7 @@ extension HTTP2Connection {
       throw .badFrameSize(type: header.type, bytes: payload.count)
     }
     hasReceivedSettings = true
-    // Each may touch every stream, so it counts more than other control frames.
+    // SETTINGS can affect every stream, so it costs more than other control frames.
     try spendControl(isAck ? 1 : 10)
     guard !isAck else { return nil }
     let before = peerSettings
@@ -195,11 +196,11 @@ extension HTTP2Connection {
       let identifier = UInt16(payload[offset]) << 8 | UInt16(payload[offset + 1])
       let value = payload.bigEndian32(at: offset + 2)
       try peerSettings.apply(identifier: identifier, value: value)
-      // §4.2 of RFC 7541: the smallest value in between counts, the last one may be larger again.
+      // RFC 7541 §4.2: the smallest value received counts, even if a later one is larger.
       if identifier == HTTP2Settings.headerTableIdentifier && value < 4096 {
         needsTableSizeUpdate = true
       }
-      // §6.5.2: a server takes no pushes, and says so by silence or 0.
+      // §6.5.2: a server must omit this setting or set it to 0.
       if identifier == HTTP2Settings.enablePushIdentifier && value == 1 && role == .client {
         throw .badSetting(identifier: identifier, value: value)
       }
@@ -212,7 +213,8 @@ extension HTTP2Connection {
     return nil
   }
 
-  /// RFC 9113 §6.9.2: a changed initial window moves the windows of all streams.
+  /// Adjusts the send windows of all streams after the initial window size changed (RFC 9113
+  /// §6.9.2).
   private mutating func adjustSendWindows(by delta: Int) throws(HTTP2ConnectionError) {
     for slot in streams.usedSlots {
       streams[slot].sendWindow += delta

@@ -1,8 +1,9 @@
 public import Base
 
-/// What the owner sends.
+/// Sending headers, data and control frames.
 extension HTTP2Connection {
-  /// A new stream of a client, or nil while the peer allows none (its limit, GOAWAY, ids used up).
+  /// Opens a client stream. Returns nil at the peer's stream limit, after GOAWAY, or if stream IDs
+  /// are exhausted.
   public mutating func openStream() -> UInt32? {
     precondition(role == .client, "a server opens no streams")
     guard !isFailed, !hasReceivedGoAway, lastAcceptedStream == nil, nextStream <= 0x7FFF_FFFF,
@@ -15,12 +16,12 @@ extension HTTP2Connection {
     return stream
   }
 
-  /// A request's or response's header section; before any data.
+  /// Sends the headers of a request or response. Must precede any data.
   public mutating func sendHeaders(stream: UInt32, _ fields: HeaderFields, endStream: Bool) {
     sendHeaders(stream: stream, encoded: HPACKEncoder.encode(fields), endStream: endStream)
   }
 
-  /// The same with a block that `HPACKEncoder.encode` made before: no encoding per call.
+  /// Sends headers that were encoded in advance with `HPACKEncoder.encode`.
   public mutating func sendHeaders(stream: UInt32, encoded block: Bytes, endStream: Bool) {
     guard let slot = streams.find(stream) else { return }
     precondition(!streams[slot].hasSentHeaders, "a message has one header section")
@@ -30,7 +31,7 @@ extension HTTP2Connection {
     if endStream { closeLocal(slot) }
   }
 
-  /// Body bytes; queued while windows or `takeOutput`'s bound do not allow them.
+  /// Sends body bytes. They are queued while flow control or the output limit blocks them.
   public mutating func sendData(stream: UInt32, _ bytes: Bytes, endStream: Bool) {
     guard let slot = streams.find(stream) else { return }
     checkSendable(slot)
@@ -47,7 +48,8 @@ extension HTTP2Connection {
     schedule(slot)
   }
 
-  /// A gRPC message behind its 5-byte prefix (flag 0, length), copied once at most.
+  /// Sends a gRPC message with its 5-byte prefix (flag 0, length). The message is copied at most
+  /// once.
   public mutating func sendMessage(stream: UInt32, _ message: Bytes, endStream: Bool = false) {
     guard let slot = streams.find(stream) else { return }
     checkSendable(slot)
@@ -72,12 +74,12 @@ extension HTTP2Connection {
     schedule(slot)
   }
 
-  /// The fields behind the body; ends the stream.
+  /// Sends trailers, which end the stream.
   public mutating func sendTrailers(stream: UInt32, _ fields: HeaderFields) {
     sendTrailers(stream: stream, encoded: HPACKEncoder.encode(fields))
   }
 
-  /// The same with a block that `HPACKEncoder.encode` made before.
+  /// Sends trailers that were encoded in advance with `HPACKEncoder.encode`.
   public mutating func sendTrailers(stream: UInt32, encoded block: Bytes) {
     guard let slot = streams.find(stream) else { return }
     checkSendable(slot)
@@ -90,14 +92,14 @@ extension HTTP2Connection {
     }
   }
 
-  /// Of a server, before it answers: lets the client send its request to the end, though nobody
-  /// wants it. The reset that would stop it makes some clients, curl 7.88 for one, lose the answer.
+  /// Server only, before responding: reads and discards the rest of the request instead of
+  /// resetting the stream. A reset makes some clients, such as curl 7.88, lose the response.
   public mutating func discardRemainingRequest(stream: UInt32) {
     guard let slot = streams.find(stream) else { return }
     streams[slot].droppableBytes = limits.droppedBytesMax
   }
 
-  /// RST_STREAM; what is queued on the stream is dropped, and no further event comes for it.
+  /// Sends RST_STREAM. The stream's queued data is dropped, and it produces no more events.
   public mutating func reset(stream: UInt32, _ code: HTTP2ErrorCode) {
     guard let slot = streams.find(stream) else { return }
     // A client's stream without HEADERS is idle for the server, which must not see RST_STREAM.
@@ -105,13 +107,14 @@ extension HTTP2Connection {
     remove(slot)
   }
 
-  /// A PING that the peer answers: `.pong` with the same number.
+  /// Sends a PING. The peer's acknowledgement produces `.pong` with the same number.
   public mutating func ping(_ opaque: UInt64) {
     guard !isFailed else { return }
     writePing(opaque, flags: 0)
   }
 
-  /// Refuses further streams of the peer; those open go on. With an error code: close soon after.
+  /// Sends GOAWAY: new streams are rejected, and open streams continue. After an error code, close
+  /// the connection soon.
   public mutating func goAway(_ code: HTTP2ErrorCode, debug: Bytes = Bytes()) {
     guard !isFailed else { return }
     lastAcceptedStream = lastPeerStream
@@ -125,7 +128,7 @@ extension HTTP2Connection {
     precondition(!streams[slot].isEnded, "nothing is sent behind the end of a stream")
   }
 
-  /// Small answers skip the queues, as long as that takes nothing from streams that wait.
+  /// Whether data can bypass the queues. Small responses may, unless other streams are waiting.
   private func canWriteNow(_ slot: Int, _ bytes: Int) -> Bool {
     if streams[slot].queuedBytes > 0 { return false }
     if bytes == 0 { return true }
@@ -134,8 +137,8 @@ extension HTTP2Connection {
       && output.count + bytes <= limits.outputBytesMax / 2
   }
 
-  /// A small slice is copied: it may be all that is in use of a large buffer, and a slow reader
-  /// would keep one such buffer per slice.
+  /// Queues bytes. A small slice is copied, because a slow reader would otherwise retain one large
+  /// buffer per slice.
   private mutating func enqueue(_ slot: Int, _ bytes: Bytes) {
     guard bytes.count < FrameLimits.dataBytesMax else { return append(slot, bytes) }
     guard !bytes.isEmpty else { return }
@@ -157,8 +160,8 @@ extension HTTP2Connection {
     ).write(into: &output)
     streams[slot].sendWindow -= bytes
     sendWindow -= bytes
-    // The peer answers data with WINDOW_UPDATE, as often as it reads, and measures the line with
-    // PING.
+    // In response to data, the peer sends a WINDOW_UPDATE for each read, and PINGs to measure the
+    // connection.
     controlBudget.replenish(4)
     windowUpdatesAllowed = min(
       windowUpdatesAllowed + bytes / Self.bytesPerUpdate, Self.windowUpdatesAllowedMax)
@@ -174,7 +177,7 @@ extension HTTP2Connection {
       flags: flag | (fitsOneFrame ? FrameFlags.endHeaders : 0), stream: stream
     ).write(into: &output)
     if needsTableSizeUpdate {
-      output.write(UInt8(0x20))  // RFC 7541 §6.3: the table has 0 bytes from here on.
+      output.write(UInt8(0x20))  // RFC 7541 §6.3: sets the dynamic table size to 0.
       needsTableSizeUpdate = false
     }
     guard !fitsOneFrame else { return output.write(block) }
@@ -204,7 +207,7 @@ extension HTTP2Connection {
   }
 }
 
-/// What every peer takes without asking.
+/// Frame limits that every peer accepts without negotiation.
 enum FrameLimits {
   /// RFC 9113 §4.2. Larger frames would only make other streams wait longer.
   static let dataBytesMax = 16_384

@@ -1,11 +1,11 @@
 import Base
 
-/// Header sections, and how streams begin and end.
+/// Header handling and the stream lifecycle.
 extension HTTP2Connection {
   mutating func receiveHeaders(
     _ header: FrameHeader, _ payload: Bytes
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
-    // Streams of a client are odd; a server opens none.
+    // Client streams have odd IDs, and a server never opens a stream.
     guard header.stream & 1 == 1 else {
       throw .badStream(type: header.type, stream: header.stream)
     }
@@ -51,7 +51,7 @@ extension HTTP2Connection {
   private mutating func receiveSection(
     _ stream: UInt32, _ block: Bytes, endStream: Bool
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
-    // Decoded even where the stream is refused: the table must follow the peer's (§4.3).
+    // Decode even if the stream is rejected, to keep the HPACK table in sync (§4.3).
     let section: HPACKDecoder.Section
     do throws(HPACKError) {
       section = try decoder.decode(block)
@@ -62,7 +62,7 @@ extension HTTP2Connection {
       if streams[slot].isRemoteClosed {
         return try streamError(stream, .streamClosed)
       }
-      // Trailers, or a response: there is nobody to be told more than that.
+      // Oversized trailers or response headers can only be reported with a reset.
       if section.isTooLarge { return try streamError(stream, .enhanceYourCalm) }
       if streams[slot].hasReceivedHeaders {
         return try receiveTrailers(slot, section, endStream: endStream)
@@ -105,7 +105,7 @@ extension HTTP2Connection {
     return validate
   }
 
-  /// The stream stays open for an answer that says so (RFC 9113 §10.5.1).
+  /// Keeps the stream open so that the server can send an error response (RFC 9113 §10.5.1).
   private mutating func rejectOversizedHeaders(
     _ stream: UInt32, endStream: Bool
   ) -> HTTP2Event {
@@ -129,7 +129,8 @@ extension HTTP2Connection {
       return nil
     }
     streams[slot].hasReceivedHeaders = true
-    // A response to HEAD announces a length that never comes; then END_STREAM is here already.
+    // A response to HEAD declares a length but has no body; END_STREAM is then set on these
+    // headers.
     streams[slot].contentRemaining = validation.contentLength
     if endStream { closeRemote(slot) }
     return .headers(stream: stream, section.fields, endStream: endStream)
@@ -147,9 +148,10 @@ extension HTTP2Connection {
     return .trailers(stream: stream, section.fields)
   }
 
-  // MARK: - Ends
+  // MARK: - Closing streams
 
-  /// A frame on a stream that was closed: normal for a while after we reset it, an error otherwise.
+  /// Handles a frame on a closed stream. It is ignored shortly after a local reset, and is an error
+  /// otherwise.
   mutating func receiveOnClosed(
     _ stream: UInt32
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
@@ -157,7 +159,7 @@ extension HTTP2Connection {
     return try streamError(stream, .streamClosed)
   }
 
-  /// RFC 9113 §5.4.2: ends one stream; the connection goes on.
+  /// Resets one stream and leaves the connection open (RFC 9113 §5.4.2).
   mutating func streamError(
     _ stream: UInt32, _ code: HTTP2ErrorCode
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
@@ -181,7 +183,7 @@ extension HTTP2Connection {
     }
   }
 
-  /// END_STREAM has just been written.
+  /// Closes the local side after END_STREAM was written.
   mutating func closeLocal(_ slot: Int) {
     streams[slot].isLocalClosed = true
     if streams[slot].isRemoteClosed {
@@ -208,7 +210,7 @@ extension HTTP2Connection {
     recentResets.append(stream)
   }
 
-  /// RFC 9113 §5.4.1: says why in GOAWAY, and takes nothing more.
+  /// Sends GOAWAY with the error code and stops processing input (RFC 9113 §5.4.1).
   mutating func fail(_ error: HTTP2ConnectionError) -> HTTP2Event {
     writeGoAway(last: lastPeerStream, error.code, debug: Bytes())
     isFailed = true
@@ -220,14 +222,14 @@ extension HTTP2Connection {
     return .failed(error)
   }
 
-  /// A peer that makes us answer without reading the answers is cut off.
+  /// Throws if the peer keeps triggering replies without reading them.
   func checkOutputFlood() throws(HTTP2ConnectionError) {
     guard output.count <= limits.outputBytesMax + limits.controlOutputBytesMax else {
       throw .abuse(.outputFlood)
     }
   }
 
-  // MARK: - Credit
+  // MARK: - Flow control
 
   mutating func creditConnection() {
     guard uncredited >= limits.connectionWindow / 2 else { return }
@@ -250,13 +252,13 @@ extension HTTP2Connection {
     output.write(bigEndian: UInt32(increment))
   }
 
-  /// Keeps back the stream's credit: the peer may send at most one more window on it.
+  /// Stops sending WINDOW_UPDATE for the stream, so the peer can send at most one more window.
   public mutating func withholdCredit(stream: UInt32) {
     guard let slot = streams.find(stream) else { return }
     streams[slot].withholdsCredit = true
   }
 
-  /// Gives back the credit that was withheld, and again as data comes in.
+  /// Resumes sending WINDOW_UPDATE for the stream, including the withheld credit.
   public mutating func releaseCredit(stream: UInt32) {
     guard let slot = streams.find(stream) else { return }
     streams[slot].withholdsCredit = false

@@ -1,10 +1,10 @@
 import Base
 
-/// One end of an HTTP/2 connection (RFC 9113) as a value: bytes and sends in, events and bytes out.
+/// One endpoint of an HTTP/2 connection (RFC 9113), as a state machine without I/O.
 ///
-/// It has no clock: the owner calls `replenish()` once a second. Call `takeOutput` once per turn.
-/// Sends on a stream that is gone are ignored, since its `.reset` may still be on its way to the
-/// caller; all other misuse of a stream traps.
+/// It has no clock: the owner calls `replenish()` once per second, and `takeOutput` once per event
+/// loop iteration. Sends on a closed stream are ignored, since the caller may not have seen its
+/// `.reset` yet. Any other misuse of a stream traps.
 public struct HTTP2Connection: Sendable {
   public enum Role: Sendable { case server, client }
 
@@ -12,40 +12,42 @@ public struct HTTP2Connection: Sendable {
   public let limits: HTTP2Limits
 
   var streams = HTTP2StreamTable()
-  /// Frames that go out as they are.
+  /// Encoded frames that are ready to be written.
   var output: ByteBuffer
-  /// What the last output was long: the next one is likely to need as much.
+  /// The size of the last output, as an estimate for the next one.
   var lastOutputBytes = 0
 
-  // What comes in.
+  // Receive state.
   var decoder: HPACKDecoder
-  /// A client repeats its header section call after call, and it is judged once.
+  /// The last request headers and their validation result. Clients repeat the same headers on each
+  /// call.
   var lastRequest: (section: HPACKDecoder.Section, verdict: HeaderRules.ValidationResult)?
-  /// The preface, a frame header or a frame of which bytes are missing.
+  /// An incomplete preface, frame header or frame.
   var partial = ByteBuffer()
   var prefaceRemaining: Int
   var hasReceivedSettings = false
   var headerBlock: HeaderBlockInProgress?
   var longData: DataInProgress?
-  /// Of a client: streams that the peer's GOAWAY ended, which is still to be told.
+  /// Client only: streams ended by the peer's GOAWAY whose `.reset` event is still pending.
   var unreportedRefusedStreams = Deque<UInt32>()
   /// Bytes that the peer may still send on all streams.
   var receiveWindow: Int
   var uncredited = 0
   /// Highest stream that the peer opened.
   var lastPeerStream: UInt32 = 0
-  /// Streams that we reset a short time ago: what was on its way for them is no error.
+  /// Recently reset streams. Frames still in flight for them are not an error.
   var recentResets = Deque<UInt32>()
 
-  // What goes out.
+  // Send state.
   var peerSettings = HTTP2Settings()
-  /// The peer shrank HPACK's table: the next block says that we use none (RFC 7541 §4.2).
+  /// Whether the peer reduced the HPACK table size, so the next block must set the size to 0 (RFC
+  /// 7541 §4.2).
   var needsTableSizeUpdate = false
   var sendWindow = 65_535
-  /// Streams with queued bytes and an open window, in the order of their turns.
+  /// Streams with queued bytes and an open window, in round-robin order.
   var readyStreams = Deque<UInt32>()
   var staleReadyCount = 0
-  /// Of a client: what `openStream` gives next.
+  /// Client only: the ID that `openStream` returns next.
   var nextStream: UInt32 = 1
 
   var isFailed = false
@@ -55,11 +57,12 @@ public struct HTTP2Connection: Sendable {
 
   var resetBudget: AbuseBudget
   var controlBudget: AbuseBudget
-  /// WINDOW_UPDATEs that the peer may send for data that it has been sent, beside that budget.
+  /// The number of WINDOW_UPDATE frames that the peer may send for received data without spending
+  /// `controlBudget`.
   var windowUpdatesAllowed = 0
   var streamErrorBudget: AbuseBudget
 
-  /// HEADERS whose CONTINUATION is still to come.
+  /// A header block that is waiting for CONTINUATION frames.
   struct HeaderBlockInProgress: Sendable {
     let stream: UInt32
     let endStream: Bool
@@ -67,13 +70,11 @@ public struct HTTP2Connection: Sendable {
     var frames: Int
   }
 
-  /// A DATA frame so long that its bytes are handed on as they come: kept until all were there,
-  /// they would be copied.
+  /// A long DATA frame that is delivered incrementally, to avoid copying it into a buffer.
   struct DataInProgress: Sendable {
     let header: FrameHeader
-    /// Bytes still to come.
     var remaining: Int
-    /// The stream takes them.
+    /// Whether the bytes are delivered to the stream rather than discarded.
     let isAccepted: Bool
 
     static let bytesMin = 4_096
@@ -81,13 +82,13 @@ public struct HTTP2Connection: Sendable {
 
   static let recentResetsMax = 64
 
-  /// Bytes of data that are worth a WINDOW_UPDATE: who reads 1 KiB at a time sends two for each
-  /// read, of the stream and of the connection.
+  /// The data bytes that justify one WINDOW_UPDATE. A peer that reads 1 KiB at a time sends two per
+  /// read, for the stream and for the connection.
   static let bytesPerUpdate = 512
-  /// Go's clients let 1 GiB be on its way to them, and may read all of it at a later time.
+  /// Go clients allow 1 GiB in flight, and may read all of it later.
   static let windowUpdatesAllowedMax = (1 << 30) / bytesPerUpdate
 
-  /// Puts our preface and SETTINGS in the output.
+  /// Writes the connection preface and SETTINGS to the output.
   public init(role: Role, limits: HTTP2Limits = HTTP2Limits()) {
     precondition((65_535...0x7FFF_FFFF).contains(limits.streamWindow), "a stream's window")
     precondition((65_535...0x7FFF_FFFF).contains(limits.connectionWindow), "a connection's window")
@@ -124,37 +125,37 @@ public struct HTTP2Connection: Sendable {
     }
   }
 
-  // MARK: - Figures
+  // MARK: - State
 
-  /// Bytes of the stream's body not yet handed out; 0 for a stream that is gone.
+  /// Returns the number of queued body bytes of a stream, or 0 if it is closed.
   public func pendingBytes(stream: UInt32) -> Int {
     streams.peek(stream).map { streams[$0].queuedBytes } ?? 0
   }
 
-  /// Whether the stream passed `congestedBytes` and waits for `.writable`.
+  /// Whether the stream exceeded `congestedBytes` and is waiting for `.writable`.
   public func isCongested(stream: UInt32) -> Bool {
     streams.peek(stream).map { streams[$0].isCongested } ?? false
   }
 
-  /// Whether the stream's header section was sent, or the stream is gone.
+  /// Whether the stream's headers were sent, or the stream is closed.
   public func hasSentHeaders(stream: UInt32) -> Bool {
     streams.peek(stream).map { streams[$0].hasSentHeaders } ?? true
   }
 
-  /// Whether our direction of the stream was ended, or the stream is gone.
+  /// Whether the local side of the stream was ended, or the stream is closed.
   public func isEnded(stream: UInt32) -> Bool {
     streams.peek(stream).map { streams[$0].isEnded } ?? true
   }
 
-  /// Streams that are not closed in both directions.
+  /// The number of streams that are not closed in both directions.
   public var openStreams: Int { streams.count }
 
-  /// GOAWAY was sent or received and no stream is left.
+  /// Whether GOAWAY was sent or received and no stream is left.
   public var isDrained: Bool {
     (lastAcceptedStream != nil || hasReceivedGoAway) && streams.count == 0
   }
 
-  /// One second has passed: refills the budgets that bound abuse.
+  /// Refills the abuse budgets. Call once per second.
   public mutating func replenish() {
     resetBudget.refill()
     controlBudget.refill()

@@ -1,4 +1,5 @@
-/// RFC 9113 §7. Unknown codes are kept as they came: they must not cause special behaviour.
+/// An HTTP/2 error code (RFC 9113 §7). Unknown codes are preserved and must not trigger special
+/// behavior.
 public struct HTTP2ErrorCode: RawRepresentable, Hashable, Sendable {
   public let rawValue: UInt32
 
@@ -22,14 +23,15 @@ public struct HTTP2ErrorCode: RawRepresentable, Hashable, Sendable {
   public static let http11Required = Self(rawValue: 0xD)
 }
 
-/// What the peer did that ends the whole connection.
+/// A protocol violation by the peer that ends the whole connection.
 public enum HTTP2ConnectionError: Error, Equatable, Sendable {
   /// The first bytes were not the preface, or the first frame was not SETTINGS (RFC 9113 §3.4).
   case badPreface
   case frameTooLarge(bytes: Int)
   /// A frame's length does not fit its type (RFC 9113 §6).
   case badFrameSize(type: UInt8, bytes: Int)
-  /// A frame on a stream where its type has no place: stream 0, an idle or a foreign stream.
+  /// A frame type is not allowed on its stream: stream 0, an idle stream, or an ID of the wrong
+  /// side.
   case badStream(type: UInt8, stream: UInt32)
   /// Padding as long as the payload or longer (RFC 9113 §6.1).
   case badPadding(stream: UInt32)
@@ -43,9 +45,9 @@ public enum HTTP2ConnectionError: Error, Equatable, Sendable {
   case zeroIncrement
   /// The connection's window was overrun or raised beyond 2^31-1 (RFC 9113 §6.9.1).
   case flowControl
-  /// PUSH_PROMISE, which nobody enabled (RFC 9113 §6.6).
+  /// PUSH_PROMISE was received although push is disabled (RFC 9113 §6.6).
   case unexpectedPush
-  /// A limit of `HTTP2Limits` against abuse was passed.
+  /// An abuse limit in `HTTP2Limits` was exceeded.
   case abuse(HTTP2Abuse)
 
   /// The code that GOAWAY carries.
@@ -64,17 +66,18 @@ public enum HTTP2ConnectionError: Error, Equatable, Sendable {
   }
 }
 
-/// Ways to make the other side work or hold memory for nothing.
+/// Denial-of-service patterns that waste CPU time or memory.
 public enum HTTP2Abuse: Equatable, Sendable {
-  /// Streams opened and reset at once (CVE-2023-44487).
+  /// Streams are opened and immediately reset (CVE-2023-44487).
   case rapidReset
-  /// SETTINGS, PING, PRIORITY, WINDOW_UPDATE, empty DATA or unknown frames without work between.
+  /// Too many SETTINGS, PING, PRIORITY, WINDOW_UPDATE, empty DATA or unknown frames without useful
+  /// work.
   case controlFlood
   /// A header block in more frames, or of more bytes, than allowed (CVE-2024-27316).
   case headerFlood
   /// Replies to control frames pile up because the peer does not read (CVE-2019-9512, 9515).
   case outputFlood
-  /// Stream errors without end.
+  /// Too many stream errors.
   case streamErrors
 }
 

@@ -1,8 +1,8 @@
-/// What one side announces in SETTINGS (RFC 9113 §6.5.2). Sizes in bytes.
+/// The values that an endpoint advertises in SETTINGS (RFC 9113 §6.5.2). Sizes are in bytes.
 public struct HTTP2Settings: Equatable, Sendable {
   /// Largest HPACK table that the other side may use when it sends to us.
   public var headerTableBytes: UInt32 = 4096
-  /// Streams that the other side may have open at once.
+  /// The number of streams that the other side may have open concurrently.
   public var concurrentStreamsMax: UInt32 = .max
   /// Window of every new stream, 0...2^31-1.
   public var initialWindow: UInt32 = 65_535
@@ -12,7 +12,7 @@ public struct HTTP2Settings: Equatable, Sendable {
   /// Whether the other side may push; a server never does.
   public var enablePush = true
 
-  /// The values that hold before any SETTINGS frame.
+  /// Creates the default settings, which apply before any SETTINGS frame.
   public init() {}
 
   static let headerTableIdentifier: UInt16 = 1
@@ -22,7 +22,7 @@ public struct HTTP2Settings: Equatable, Sendable {
   static let frameBytesIdentifier: UInt16 = 5
   static let headerListIdentifier: UInt16 = 6
 
-  /// Takes over one received setting; unknown identifiers are ignored.
+  /// Applies one received setting. Unknown identifiers are ignored.
   mutating func apply(identifier: UInt16, value: UInt32) throws(HTTP2ConnectionError) {
     switch identifier {
     case Self.headerTableIdentifier:
@@ -47,7 +47,7 @@ public struct HTTP2Settings: Equatable, Sendable {
     }
   }
 
-  /// The settings that differ from what holds without a frame, in the order of their identifiers.
+  /// The settings that differ from the defaults, ordered by identifier.
   var changed: [(identifier: UInt16, value: UInt32)] {
     let initial = HTTP2Settings()
     var list: [(identifier: UInt16, value: UInt32)] = []
@@ -71,39 +71,42 @@ public struct HTTP2Settings: Equatable, Sendable {
   }
 }
 
-/// Our own bounds on one connection, beyond what SETTINGS announce.
+/// The local limits of one connection, including those that SETTINGS does not advertise.
 public struct HTTP2Limits: Equatable, Sendable {
-  /// Streams that the peer may have open at once; announced.
+  /// The number of streams that the peer may have open concurrently. Advertised in SETTINGS.
   public var concurrentStreamsMax = 10_000
-  /// Bytes of one stream that may be on their way to us; announced.
+  /// The receive window of each stream, in bytes. Advertised in SETTINGS.
   public var streamWindow = 1 << 20
-  /// Bytes of all streams together that may be on their way to us.
+  /// The receive window of the connection, in bytes.
   public var connectionWindow = 4 << 20
-  /// Largest frame payload that we take, 16,384...16,777,215; announced.
+  /// The largest accepted frame payload, 16,384...16,777,215. Advertised in SETTINGS.
   public var frameBytesMax = 16_384
-  /// Decoded size of one header section (RFC 9113 §6.5.2); announced. 1 MiB and ten fields, as Go's
-  /// servers. A larger one ends its stream; one that is also longer than `headerBlockBytesMax` as
-  /// it comes ends the connection.
+  /// The maximum decoded size of a header list (RFC 9113 §6.5.2), advertised in SETTINGS: 1 MiB
+  /// plus ten fields, as in Go's servers. A larger list ends its stream, or the connection if its
+  /// encoded size also exceeds `headerBlockBytesMax`.
   public var headerListBytesMax = 1 << 20 + 320
-  /// HEADERS and CONTINUATION frames of one header block; one more for every 8 KiB that they bring.
+  /// The maximum number of HEADERS and CONTINUATION frames per header block, plus one for every 8
+  /// KiB received.
   public var headerBlockFramesMax = 64
-  /// Streams that the peer may reset per second before they have ended.
+  /// The number of unfinished streams that the peer may reset per second.
   public var resetsMax = 2_000
-  /// Bytes of one header block as it comes: room for what is only read to be refused.
+  /// The maximum encoded size of a header block. It leaves space for oversized blocks, which are
+  /// read and then rejected.
   var headerBlockBytesMax: Int { 4 * headerListBytesMax }
-  /// Frames per second that carry neither work nor its consequences.
+  /// The number of control frames allowed per second that are unrelated to useful work.
   public var controlFramesMax = 10_000
-  /// Stream errors per second.
+  /// The number of stream errors allowed per second.
   public var streamErrorsMax = 1_000
-  /// Bytes of a refused request that are read for nothing, see `discardRemainingRequest`.
+  /// The maximum bytes of a rejected request that are read and discarded; see
+  /// `discardRemainingRequest`.
   public var droppedBytesMax = 64 << 20
-  /// Bytes of unsent control frames, while the peer does not read.
+  /// The maximum bytes of unsent control frames while the peer is not reading.
   public var controlOutputBytesMax = 1 << 20
-  /// Bytes that one `takeOutput` hands out before it stops taking from queues.
+  /// The output size at which `takeOutput` stops dequeuing stream data.
   public var outputBytesMax = 256 << 10
-  /// A stream with more unsent bytes is congested ...
+  /// A stream with more unsent bytes than this is congested.
   public var congestedBytes = 256 << 10
-  /// ... until it has no more than this: then `.writable` comes.
+  /// A congested stream produces `.writable` when its unsent bytes fall to this number.
   public var writableBytes = 64 << 10
 
   public init() {}

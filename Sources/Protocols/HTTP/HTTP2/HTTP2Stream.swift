@@ -8,51 +8,52 @@ import Base
 //                  │ END_STREAM            │ END_STREAM  │
 //                  └ received ─▶ closed ◀──┴ sent ◀──────┘
 //
-// Idle and closed streams are not in the table: an id above the highest used is idle, else closed.
-// Reserved states need pushes, which nobody here sends or takes.
+// Idle and closed streams are not in the table: an ID above the highest used ID is idle, and any
+// other is closed. The reserved states are omitted because server push is not supported.
 
 /// One stream that is open in at least one direction (RFC 9113 §5.1).
 struct HTTP2Stream: Sendable {
-  /// 0: the slot is free.
+  /// The stream ID, or 0 if the slot is free.
   var id: UInt32 = 0
 
-  // What comes in.
+  // Receive state.
   var hasReceivedHeaders = false
   /// END_STREAM was received.
   var isRemoteClosed = false
   /// Bytes that the peer may still send.
   var receiveWindow = 0
-  /// Bytes received for which no WINDOW_UPDATE went out yet.
+  /// Received bytes that have not been returned with a WINDOW_UPDATE yet.
   var uncredited = 0
   var withholdsCredit = false
-  /// Bytes that are still read and dropped behind our answer's end; 0: that end stops the client.
+  /// The number of request bytes to read and discard after the response has ended. If 0, the stream
+  /// is reset instead.
   var droppableBytes = 0
-  /// What `content-length` leaves to come; nil: none was announced.
+  /// The remaining bytes according to `content-length`, or nil if none was declared.
   var contentRemaining: UInt64?
 
-  // What goes out.
+  // Send state.
   var hasSentHeaders = false
   /// END_STREAM is in the output.
   var isLocalClosed = false
-  /// The owner has ended its direction: nothing may be sent behind it.
+  /// Whether the owner has ended the local side, so nothing more may be sent.
   var isEnded = false
   /// Bytes that we may still send: negative after the peer shrank its initial window.
   var sendWindow = 0
   var queue = Deque<Bytes>()
   var queuedBytes = 0
-  /// The header block behind the queue.
+  /// The trailer block to send after the queued data.
   var trailers: Bytes?
   var isCongested = false
-  /// Waits in the connection's round for its turn.
+  /// Whether the stream is in the connection's round-robin queue.
   var isScheduled = false
 }
 
-/// The streams of a connection in reused slots. Their order in memory means nothing.
+/// The streams of a connection, stored in reusable slots in no particular order.
 struct HTTP2StreamTable: Sendable {
   private var slots: [HTTP2Stream] = []
   private var free: [Int] = []
   private var slotOfID = IntegerMap<UInt32, Int>()
-  /// Where the last stream was found: calls on one stream follow each other.
+  /// The slot of the last lookup. Consecutive calls usually refer to the same stream.
   private var lastFoundSlot = 0
 
   var count: Int { slotOfID.count }
@@ -105,6 +106,7 @@ struct HTTP2StreamTable: Sendable {
     lastFoundSlot = 0
   }
 
-  /// Slots in use, in the order of memory: the same on every run, since ids alone decide it.
+  /// The slots in use, in storage order. The order is deterministic, since it depends only on
+  /// stream IDs.
   var usedSlots: [Int] { slots.indices.filter { slots[$0].id != 0 } }
 }

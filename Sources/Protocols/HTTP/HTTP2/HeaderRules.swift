@@ -1,6 +1,6 @@
 import Base
 
-/// Which header sections are well-formed messages (RFC 9113 §8.2.2, §8.3).
+/// Validates the header sections of HTTP/2 messages (RFC 9113 §8.2.2, §8.3).
 enum HeaderRules {
   struct ValidationResult: Equatable {
     var isWellFormed: Bool
@@ -56,7 +56,7 @@ enum HeaderRules {
     var authority: Int?
     var status: Int?
 
-    /// Whether a field of this name is known and was not there before.
+    /// Records the position of a pseudo-header field. Returns false if it is unknown or repeated.
     mutating func record(_ name: Bytes, at position: Int) -> Bool {
       switch name.count {
       case 5 where name == FieldName.path: Self.set(&path, position)
@@ -79,7 +79,8 @@ enum HeaderRules {
     var value: UInt64?
   }
 
-  /// Pseudo-header fields first and once each, then the others; nil where a rule is broken.
+  /// Checks that pseudo-header fields come first and are unique, and reads the content length.
+  /// Returns nil on a violation.
   private static func scan(
     _ fields: HeaderFields, _ pseudo: inout PseudoFields
   ) -> ContentLength? {

@@ -1,9 +1,9 @@
 import Base
 import Deflate
 
-/// The names and values of a stream, before compression (SPDY/3.1 §2.6.10).
+/// The uncompressed name/value header block of a SPDY stream (SPDY/3.1 §2.6.10).
 enum HeaderBlock {
-  /// All blocks that one side sends are one zlib stream, which begins with a fixed dictionary.
+  /// All header blocks from one side form a single zlib stream with a preset dictionary.
   static let framing: DeflateFraming = {
     var dictionary = ByteBuffer()
     for word in dictionaryWords { write(word, into: &dictionary) }

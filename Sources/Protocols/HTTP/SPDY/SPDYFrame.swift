@@ -2,7 +2,7 @@ public import Base
 
 /// The frames of SPDY/3.1 that Kubernetes' streams use (§2.2, §2.6).
 ///
-/// Its clients neither grant windows nor heed them, so there is no flow control but that of TCP.
+/// Kubernetes clients neither send nor honor window updates, so only TCP provides flow control.
 public enum SPDYFrame: Hashable, Sendable {
   /// SYN_STREAM.
   case open(stream: UInt32, HeaderFields, isLast: Bool)
@@ -13,7 +13,7 @@ public enum SPDYFrame: Hashable, Sendable {
   case reset(stream: UInt32, status: UInt32)
   case ping(UInt32)
 
-  /// The status of a reset for a stream that was not taken up (§2.6.3).
+  /// The RST_STREAM status for a stream that was not accepted (§2.6.3).
   public static let refusedStream: UInt32 = 3
 
   enum ControlType: UInt16 {

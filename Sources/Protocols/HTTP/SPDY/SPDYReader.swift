@@ -1,7 +1,7 @@
 public import Base
 public import Deflate
 
-/// The ways in which a peer's frames break the protocol.
+/// A SPDY protocol violation by the peer.
 public enum SPDYError: Error, Hashable, Sendable {
   case unsupportedVersion
   case controlFrameTooLarge
@@ -9,20 +9,20 @@ public enum SPDYError: Error, Hashable, Sendable {
   case compression(InflateError)
 }
 
-/// Reads the frames of one side of a connection, however the bytes are cut. Control frames that
-/// `SPDYFrame` lacks are skipped.
+/// Incrementally parses the frames from one side of a connection. Control frames without a
+/// `SPDYFrame` case are skipped.
 public struct SPDYReader: Sendable {
   private var inflater = Inflater(HeaderBlock.framing)
-  /// The frame so far, with its head.
+  /// The incomplete frame, including its header.
   private var partial = ByteBuffer()
 
-  /// Bounds a control frame, and its fields after decompression.
+  /// The maximum size of a control frame, and of its decompressed fields.
   private static let controlBytesMax = 16 << 10
 
   public init() {}
 
-  /// Takes bytes off the front of `input` until a frame is whole; returns nil when all are taken.
-  /// After an error the connection cannot be read further.
+  /// Consumes bytes from the front of `input` and returns the next complete frame, or nil when all
+  /// input is consumed. After an error, the connection is unusable.
   public mutating func next(from input: inout Bytes) throws(SPDYError) -> SPDYFrame? {
     while fill(to: SPDYFrame.headBytes, from: &input) {
       let (first, second) = try (Self.word(0, of: partial.bytes), Self.word(1, of: partial.bytes))
@@ -58,7 +58,7 @@ public struct SPDYReader: Sendable {
     switch type {
     case .synStream: return .open(stream: stream, try fields(payload.dropFirst(10)), isLast: isLast)
     case .synReply, .headers:
-      // Nobody needs these fields, but later blocks refer to their bytes.
+      // These fields are unused, but must be decompressed because later blocks refer to them.
       _ = try fields(payload.dropFirst(4))
       return type == .synReply
         ? .accept(stream: stream) : .data(stream: stream, Bytes(), isLast: isLast)

@@ -1,13 +1,13 @@
 public import Base
 import Deflate
 
-/// Encodes the frames of one side of a connection, which must be sent in this order.
+/// Encodes the frames for one side of a connection. They must be sent in the order of encoding.
 public struct SPDYWriter: Sendable {
   private var deflater = Deflater(HeaderBlock.framing)
 
   public init() {}
 
-  /// A frame's data is shorter than 16 MiB.
+  /// The payload of a frame must be shorter than 16 MiB.
   public mutating func encode(_ frame: SPDYFrame) -> Bytes {
     var payload = ByteBuffer()
     switch frame {

@@ -1,6 +1,6 @@
 public import Base
 
-/// A whole message or a control frame (RFC 6455 §5).
+/// A complete message or a control frame (RFC 6455 §5).
 public struct WebSocketMessage: Hashable, Sendable {
   public let kind: Kind
   public let payload: Bytes
@@ -25,7 +25,7 @@ public struct WebSocketMessage: Hashable, Sendable {
     self.payload = payload
   }
 
-  /// Makes the last frame that a side sends, with the status code of §7.4.1.
+  /// Creates a close frame with a status code of §7.4.1.
   public static func close(because error: WebSocketError? = nil) -> WebSocketMessage {
     let code: UInt16 =
       switch error {

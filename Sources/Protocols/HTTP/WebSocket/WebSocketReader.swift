@@ -8,7 +8,7 @@ public enum WebSocketError: Error, Hashable, Sendable {
   case unknownKind
   /// A control frame is fragmented or longer than 125 bytes.
   case badControlFrame
-  /// A continuation has no beginning, or a message begins within another.
+  /// A continuation frame has no initial frame, or a message starts inside another.
   case badFragment
   case tooLarge
 }
@@ -22,7 +22,7 @@ public struct WebSocketReader: Sendable {
   /// The frame whose payload is being read.
   private var frame: Frame?
   private var payload = ByteBuffer()
-  /// The kind of the message whose last fragment is still to come.
+  /// The kind of the message whose last fragment has not arrived yet.
   private var fragmentedKind: WebSocketMessage.Kind?
   private var fragments = ByteBuffer()
 
@@ -38,8 +38,8 @@ public struct WebSocketReader: Sendable {
     self.messageBytesMax = messageBytesMax
   }
 
-  /// Takes bytes off the front of `input` until a message is whole; returns nil when all are taken.
-  /// After an error the connection cannot be read further.
+  /// Consumes bytes from the front of `input` and returns the next complete message, or nil when
+  /// all input is consumed. After an error, the connection is unusable.
   public mutating func next(from input: inout Bytes) throws(WebSocketError) -> WebSocketMessage? {
     while let frame = try readHeader(from: &input) {
       let part = input.prefix(frame.payloadBytes - payload.count)
@@ -69,7 +69,7 @@ public struct WebSocketReader: Sendable {
     return frame
   }
 
-  /// Returns nil while the head is not whole.
+  /// Returns nil while the frame header is incomplete.
   private func parseHeader() throws(WebSocketError) -> Frame? {
     guard header.count >= 2 else { return nil }
     guard (header[1] & 0x80 != 0) == (maskBytes > 0) else { throw .wrongMasking }

@@ -1,18 +1,18 @@
 import Base
 
-/// Where each field of a document stands in its text.
+/// The source position of each field of a document.
 public struct FieldPositions: Sendable {
-  /// One value; aliases share the values of their anchors.
+  /// The position data of one value. Aliases share the node of their anchor.
   struct Node: Sendable {
     var position: TextPosition
-    /// In the order of the text.
+    /// The members, in source order.
     var members: [Member] = []
     var elements: [Int] = []
   }
 
   struct Member: Sendable {
     let name: String
-    /// Of the key.
+    /// The position of the key.
     let position: TextPosition
     let node: Int
   }
@@ -20,21 +20,21 @@ public struct FieldPositions: Sendable {
   var nodes: [Node] = []
   var root = 0
 
-  /// The place of the field that a path such as `spec.template.spec.containers[0].name` names, else
-  /// of the innermost one on the way that exists: a missing field is told of at its parent.
+  /// Returns the position of the field at a path such as `spec.template.spec.containers[0].name`.
+  /// For a missing field, returns the position of its nearest existing ancestor.
   ///
   /// Brackets hold an index, or a key that may have dots:
   /// `metadata.labels[app.kubernetes.io/name]`.
   public func position(of path: String) -> TextPosition { find(path).position }
 
-  /// The place of the value itself, behind its key, and the last line of what it holds; nil where
-  /// the field does not exist.
+  /// Returns the position of a field's value and the last line of its content, or nil if the field
+  /// does not exist.
   public func value(of path: String) -> (start: TextPosition, lastLine: Int)? {
     let found = find(path)
     guard found.isWhole, nodes.indices.contains(found.node) else { return nil }
     var lastLine = 0
     var pending = [found.node]
-    // Aliases may lead to the same values again and again.
+    // Limit the traversal, because aliases can reach the same nodes many times.
     var remaining = nodes.count
     while let node = pending.popLast(), remaining > 0 {
       remaining -= 1
@@ -58,7 +58,7 @@ public struct FieldPositions: Sendable {
     return (node, location, true)
   }
 
-  /// The positions of a list's element, as those of a document of its own.
+  /// Returns the positions with a list element as the document root.
   public func element(_ index: Int, of name: String) -> FieldPositions {
     guard nodes.indices.contains(root),
       let member = nodes[root].members.last(where: { $0.name.hasBytes(of: name) }),
@@ -83,7 +83,7 @@ public struct FieldPositions: Sendable {
       }
       return member(of: node, named: inner)
     }
-    // The longest key that fits: keys may have dots of their own.
+    // Prefer the longest matching key, because keys may contain dots.
     var end = rest.endIndex
     while true {
       if let found = member(of: node, named: rest[..<end]) {

@@ -1,13 +1,12 @@
 public import Base
 
-/// The bounds and the dialect of a YAML reader.
+/// The limits and the dialect of the YAML parser.
 public struct YAMLOptions: Hashable, Sendable {
-  /// Sequences and mappings within each other: 1 allows a flat one.
+  /// The maximum nesting depth of sequences and mappings. 1 allows no nesting.
   public var depthMax: Int
-  /// Bytes of the whole text.
+  /// The maximum size of the text.
   public var bytesMax: Int
-  /// Values of one document once its aliases are replaced by what they name: a bound against texts
-  /// that grow without end.
+  /// The maximum number of values in a document after alias expansion. Prevents unbounded growth.
   public var valuesMax: Int
   /// The number of bytes that the aliases of all documents together may add.
   public var aliasBytesMax = 3 << 20
@@ -15,9 +14,9 @@ public struct YAMLOptions: Hashable, Sendable {
 
   public enum Dialect: Hashable, Sendable {
     case kubectl
-    /// A plain word such as `Y`, `022` or `8.0` stays a text, since its value would be spelled
-    /// differently. A mapping's own keys beat those of `<<`, wherever they stand. A value behind
-    /// `!reset` or `!override` becomes the one member of an object, named as the tag.
+    /// A plain scalar such as `Y`, `022` or `8.0` stays a string, since its parsed value would be
+    /// written differently. A mapping's own keys override those of `<<`, regardless of order. A
+    /// value tagged `!reset` or `!override` is wrapped in an object with the tag as its only key.
     case compose
   }
 
@@ -28,33 +27,33 @@ public struct YAMLOptions: Hashable, Sendable {
   }
 }
 
-/// One document of a YAML or JSON text, as JSON, with the place of each field.
+/// One document of a YAML or JSON text, converted to JSON, with the position of each field.
 ///
-/// YAML as kubectl reads it, whose reader is Go's yaml.v2 behind sigs.k8s.io/yaml: plain words mean
-/// what they mean in YAML 1.1 (`trueValue`, `on`, `0o17`, `017`, `1_000`), keys that are numbers or
-/// booleans become texts, whole floats become whole numbers, dates stay texts, tags beyond YAML's
-/// core say nothing, and of a key that comes twice the last one counts.
+/// YAML is interpreted as by kubectl, which uses Go's yaml.v2 through sigs.k8s.io/yaml: plain
+/// scalars follow YAML 1.1 (`trueValue`, `on`, `0o17`, `017`, `1_000`), numeric and Boolean keys
+/// become strings, integral floats become integers, dates stay strings, non-core tags are ignored,
+/// and the last duplicate key wins.
 public struct YAMLDocument: Sendable {
-  /// Null for a document that says nothing.
+  /// The content, or null for an empty document.
   public let value: JSONValue
   public let positions: FieldPositions
-  /// In the order of the text.
+  /// The duplicate keys, in source order.
   public let duplicateKeys: [DuplicateKey]
 
-  /// A key that its mapping has already.
+  /// A key that occurs more than once in its mapping.
   public struct DuplicateKey: Hashable, Sendable {
     public let name: String
-    /// As the text has it: `1` is a number.
+    /// The key with its original type; for example, `1` is a number.
     public let key: JSONValue
     public let position: TextPosition
-    /// Of the value behind it.
+    /// The position of the key's value.
     public let valuePosition: TextPosition
-    /// Where it came first.
+    /// The position of the key's first occurrence.
     public let first: TextPosition
   }
 
-  /// All documents of a text, in order; texts of JSON objects one after the other count as well,
-  /// and so do whole files put behind each other.
+  /// Parses all documents of a text, in order. Concatenated JSON objects and concatenated files are
+  /// accepted too.
   public static func documents(
     in text: Bytes, options: YAMLOptions = YAMLOptions()
   ) throws(YAMLError) -> [YAMLDocument] {

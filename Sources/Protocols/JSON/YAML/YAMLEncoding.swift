@@ -1,17 +1,17 @@
 public import Base
 
-/// Turns a YAML text into UTF-8 (YAML 1.2.2 section 5.2).
+/// Converts YAML input to UTF-8 (YAML 1.2.2 section 5.2).
 ///
-/// Files are often several ones put together, each in its own encoding: Windows' tools append
-/// UTF-16 to UTF-8. So a byte-order mark, or the zeros that UTF-16 and UTF-32 have in every ASCII
-/// character, count at the start of each line. Marks within the text stay: the scanner takes one
-/// for the start of a file.
+/// The input is often a concatenation of files in different encodings; for example, Windows tools
+/// append UTF-16 to UTF-8. The encoding is therefore detected at the start of each line, from a
+/// byte-order mark or from the zero bytes in UTF-16 and UTF-32 ASCII characters. Marks inside the
+/// text are kept, and the scanner treats each as the start of a file.
 public enum YAMLEncoding: Sendable {
   case utf8
   case utf16(isBigEndian: Bool)
   case utf32(isBigEndian: Bool)
 
-  /// The text in UTF-8. Throws where a line is none in its encoding.
+  /// Returns the text in UTF-8. Throws if a line is invalid in its encoding.
   public static func utf8(_ bytes: Bytes) throws(YAMLError) -> Bytes {
     let text = bytes.array
     let isPlain = !text.contains { $0 == 0 || $0 >= 0xFE }
@@ -21,7 +21,8 @@ public enum YAMLEncoding: Sendable {
     return Bytes(decoder.output)
   }
 
-  /// Of a text, or a line, that begins with these bytes; nil where nothing tells.
+  /// Detects the encoding from the first bytes of a text or line. Returns nil if they are
+  /// inconclusive.
   private init?(startOf bytes: ArraySlice<UInt8>) {
     let start = Array(bytes.prefix(4))
     if start.starts(with: [0xEF, 0xBB, 0xBF]) {
@@ -35,7 +36,7 @@ public enum YAMLEncoding: Sendable {
     } else if start.starts(with: [0xFF, 0xFE]) {
       self = .utf16(isBigEndian: false)
     } else {
-      // Without a mark the first character is ASCII, and its zeros tell.
+      // Without a mark, the first character is ASCII, so its zero bytes identify the encoding.
       switch start.map({ $0 == 0 }) {
       case [true, true, true, false]: self = .utf32(isBigEndian: true)
       case [false, true, true, true]: self = .utf32(isBigEndian: false)
@@ -71,7 +72,7 @@ public enum YAMLEncoding: Sendable {
       }
     }
 
-    /// Up to and with the next line feed, or up to where another encoding's mark stands.
+    /// Decodes through the next line feed, or up to the byte-order mark of another encoding.
     private mutating func decodeLine() throws(YAMLError) {
       let start = output.count
       let unit = encoding.unitBytes
@@ -89,7 +90,7 @@ public enum YAMLEncoding: Sendable {
       throw YAMLError(reason: .notUTF8(byte), position: position(start, start + validBytes))
     }
 
-    /// The next character, which goes to the output.
+    /// Decodes the next character and appends it to the output.
     private mutating func decodeScalar(_ start: Int) throws(YAMLError) -> UInt32 {
       var value: UInt32
       switch encoding {
@@ -129,7 +130,7 @@ public enum YAMLEncoding: Sendable {
       return TextPosition(line: line, column: characters + 1)
     }
 
-    /// Bytes in front of the first that is no UTF-8.
+    /// Returns the length of the valid UTF-8 prefix.
     private static func validCount(_ bytes: ArraySlice<UInt8>) -> Int {
       var codec = UTF8()
       var rest = bytes.makeIterator()

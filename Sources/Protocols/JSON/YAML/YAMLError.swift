@@ -1,4 +1,4 @@
-/// A place in a text, both from 1; columns count characters (Unicode scalars).
+/// A line and column in a text, both starting at 1. Columns count Unicode scalars.
 public struct TextPosition: Hashable, Comparable, Sendable {
   public let line: Int
   public let column: Int
@@ -16,33 +16,34 @@ public struct TextPosition: Hashable, Comparable, Sendable {
 /// An error in YAML input, or YAML that cannot be converted to JSON, with its position.
 public struct YAMLError: Error, Hashable, Sendable {
   public enum Reason: Hashable, Sendable {
-    /// The first byte that is none.
+    /// The payload is the first invalid byte.
     case notUTF8(UInt8)
-    /// A line that its byte-order mark or its zeros promise to be UTF-16 or UTF-32.
+    /// A line was detected as UTF-16 or UTF-32, but is invalid in that encoding.
     case badEncoding(String)
     case tooLong(limit: Int)
     case tooDeep(limit: Int)
-    /// Aliases make more of the text than this many values.
+    /// Alias expansion produces more than this many values.
     case tooManyValues(limit: Int)
     /// Aliases add more than this many bytes.
     case aliasesTooLarge(limit: Int)
     case tooManyCombiningMarks
     case controlCharacter(UInt8)
-    /// A character that begins nothing: `@`, a backquote, a stray indicator.
+    /// A character that cannot start a token: `@`, a backquote or a stray indicator.
     case invalidStartCharacter(UInt8)
     case tabIndentation
-    /// Something of a block where only the rest of a line may stand.
+    /// A construct at a position where it is not allowed, such as a block entry in the middle of a
+    /// line.
     case notAllowedHere(String)
-    /// What was expected, and what stands there.
+    /// An unexpected token, with a description of the expected one.
     case expected(String, found: String)
-    /// The text ends within what began there.
+    /// The input ends inside a construct that starts at `from`.
     case unterminated(String, from: TextPosition)
     case unknownEscape(UInt8)
     case badEscape
     case unknownAnchor(String)
     /// A value that its tag does not allow.
     case invalidForTag(String, value: String)
-    /// JSON has no such keys: maps, sequences, null.
+    /// The key is a mapping, a sequence or null, which JSON does not allow.
     case nonScalarKey
     /// `.inf` and `.nan` have no JSON form.
     case notFinite(String)

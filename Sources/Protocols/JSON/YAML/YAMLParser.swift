@@ -1,9 +1,9 @@
 import Base
 
-/// Builds values from tokens (YAML 1.2.2 chapters 6 to 9), and notes where each stands.
+/// Builds values from tokens (YAML 1.2.2 chapters 6 to 9) and records their positions.
 struct YAMLParser {
   private let tokens: [YAMLToken]
-  /// Why `tokens` end before the text does. What is wrong before that is told first.
+  /// The scanner error that ended `tokens` early. Parse errors before it are reported first.
   private let scanFailure: YAMLError?
   private let options: YAMLOptions
   private var next = 0
@@ -14,7 +14,7 @@ struct YAMLParser {
   private var anchors: [Bytes: Value] = [:]
   private var duplicateKeys: [YAMLDocument.DuplicateKey] = []
 
-  /// A value, its place among the positions, and how many values it holds.
+  /// A parsed value, its node index in `positions`, and the number of values that it contains.
   private struct Value {
     let json: JSONValue
     let node: Int
@@ -63,7 +63,7 @@ struct YAMLParser {
       switch token.content {
       case .documentStart, .documentEnd, .streamEnd: hasMarker = false
       case .flowMappingStart where documents.last?.value.object != nil:
-        // JSON objects one after the other, as Go's JSON decoder and kubectl read them.
+        // Concatenated JSON objects, as accepted by Go's JSON decoder and kubectl.
         hasMarker = false
       default: throw expected("the end of the document")
       }
@@ -107,13 +107,13 @@ struct YAMLParser {
 
   // MARK: - Values
 
-  /// What may stand where a value is wanted.
+  /// The context of a node, which determines the allowed values.
   private enum NodeContext {
     /// Any value.
     case block
-    /// Any value; a sequence may stand in the mapping's own column.
+    /// Any value. A sequence may have the same indentation as the mapping.
     case blockMapping
-    /// No blocks.
+    /// No block collections.
     case flow
 
     func allows(_ content: YAMLToken.Content) -> Bool {
@@ -173,7 +173,7 @@ struct YAMLParser {
       switch token.content {
       case .anchor(let name) where anchor == nil:
         anchor = name
-        // Within its own value the name means nothing, whatever it meant before.
+        // An anchor is undefined within its own value, even if the name was defined earlier.
         anchors[Bytes(name)] = nil
       case .tag(let text) where tag == nil: tag = text
       default: break properties
@@ -229,7 +229,7 @@ struct YAMLParser {
     return value
   }
 
-  /// A collection begins; what its tag says of it is nobody's concern.
+  /// Enters a collection and checks the depth limit. Tags on collections are ignored.
   private mutating func descend() throws(YAMLError) {
     guard depth < options.depthMax else {
       throw failure(.tooDeep(limit: options.depthMax), at: token.position)
@@ -300,7 +300,7 @@ struct YAMLParser {
   private struct MappingInProgress {
     let node: Int
     var object = JSONObject()
-    /// Members that `<<` brought in, and no key of the mapping's own has replaced.
+    /// The keys added by `<<` that the mapping's own keys have not overridden.
     var merged: Set<Bytes> = []
     var count = 1
   }
@@ -367,7 +367,7 @@ struct YAMLParser {
     to mapping: inout MappingInProgress
   ) throws(YAMLError) {
     mapping.count += value.count
-    // YAML 1.1's merge key; in quotes it is a key like others.
+    // YAML 1.1's merge key. When quoted, it is an ordinary key.
     if keyToken == .scalar("<<", isPlain: true) {
       return try merge(value, at: location, into: &mapping)
     }
@@ -383,7 +383,7 @@ struct YAMLParser {
       FieldPositions.Member(name: name, position: location, node: value.node))
   }
 
-  /// Duplicate keys that are told: nobody reads on beyond them.
+  /// The maximum number of duplicate keys that are reported.
   private static let duplicatesMax = 100
 
   private mutating func recordDuplicate(
@@ -397,9 +397,9 @@ struct YAMLParser {
         valuePosition: positions.nodes[value.node].position, first: first?.position ?? location))
   }
 
-  /// `<<: *a` or `<<: [*a, *b]`: the members are put where the key stands, as kubectl's reader does
-  /// it. They replace those before it, and those behind it replace them; of a sequence the first
-  /// mapping counts.
+  /// Applies `<<: *a` or `<<: [*a, *b]` at the position of the key, as kubectl does. Merged members
+  /// override earlier members and are overridden by later ones. In a sequence, the first mapping
+  /// takes precedence.
   private mutating func merge(
     _ value: Value, at location: TextPosition, into mapping: inout MappingInProgress
   ) throws(YAMLError) {

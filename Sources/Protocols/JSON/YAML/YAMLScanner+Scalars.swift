@@ -3,7 +3,7 @@ import Base
 extension YAMLScanner {
   // MARK: - Plain
 
-  /// A scalar without quotes (YAML 1.2.2 section 7.3.3).
+  /// Scans a plain (unquoted) scalar (YAML 1.2.2 section 7.3.3).
   mutating func scanPlain() throws(YAMLError) {
     try savePossibleKey()
     let location = position
@@ -25,7 +25,8 @@ extension YAMLScanner {
     append(.scalar(String(decoding: content, as: UTF8.self), isPlain: true), at: location)
   }
 
-  /// A `:` that ends a key, or what ends a value in a flow collection.
+  /// Whether the current byte ends a plain scalar: a key's `:`, or a flow indicator inside a flow
+  /// collection.
   private func endsPlain() -> Bool {
     if byte() == UInt8(ascii: ":") {
       return isWhitespaceOrEnd(1) || flowDepth > 0 && isFlowIndicator(byte(1))
@@ -33,8 +34,8 @@ extension YAMLScanner {
     return flowDepth > 0 && isFlowIndicator(byte())
   }
 
-  /// White space within a scalar of several lines, folded: one line break is a space, further ones
-  /// stay.
+  /// Consumes white space within a scalar and returns it folded: the first line break becomes a
+  /// space if it is alone, and further line breaks are kept.
   private mutating func scanWhitespace() throws(YAMLError) -> [UInt8] {
     var blanks: [UInt8] = []
     var breaks = 0
@@ -75,7 +76,7 @@ extension YAMLScanner {
 
   // MARK: - Quoted
 
-  /// A scalar in single or double quotes (sections 7.3.1 and 7.3.2).
+  /// Scans a single- or double-quoted scalar (sections 7.3.1 and 7.3.2).
   mutating func scanQuoted() throws(YAMLError) {
     try savePossibleKey()
     isKeyAllowed = false
@@ -125,7 +126,7 @@ extension YAMLScanner {
 
   private mutating func scanEscape(into content: inout [UInt8]) throws(YAMLError) {
     if isBreak(1) {
-      // The line goes on: neither break nor indentation are meant.
+      // An escaped line break: skip it and the following indentation.
       advance()
       advanceLine()
       while isBlank() { advance() }
@@ -164,7 +165,7 @@ extension YAMLScanner {
     UInt8(ascii: "L"): [0xE2, 0x80, 0xA8], UInt8(ascii: "P"): [0xE2, 0x80, 0xA9],
   ]
 
-  /// `\x`, `\u` or `\U` with its digits. Two `\u` may be a surrogate pair, as JSON writes it.
+  /// Scans a `\x`, `\u` or `\U` escape. Two `\u` escapes may form a surrogate pair, as in JSON.
   private mutating func scanHexEscape(_ digits: Int) throws(YAMLError) -> Unicode.Scalar {
     let location = position
     let first = try hexadecimal(digits, at: 2, location)
@@ -199,7 +200,7 @@ extension YAMLScanner {
 
   private enum Chomping { case clip, strip, keep }
 
-  /// `|` and `>` (section 8.1): the lines behind are the text.
+  /// Scans a block scalar that starts with `|` or `>` (section 8.1).
   mutating func scanBlockScalar(isFolded: Bool) throws(YAMLError) {
     try removePossibleKey()
     isKeyAllowed = true
@@ -227,8 +228,8 @@ extension YAMLScanner {
       breaks = []
       wasBlank = isMoreIndented
       let start = offset
-      // A file that follows begins at the left or behind a text without a last line break; in front
-      // of an indented line the mark is the text's own.
+      // A concatenated file starts in column 0, or after text without a final line break. A
+      // byte-order mark at the start of an indented line is content.
       while !isAtEnd, !isBreak(), offset == start || !isFileStart {
         if byte() != 0x09 { try checkControl() }
         advance()
@@ -250,7 +251,8 @@ extension YAMLScanner {
     append(.scalar(String(decoding: content, as: UTF8.self), isPlain: false), at: location)
   }
 
-  /// How the last line breaks count, and how deep the text is indented where the header says so.
+  /// Scans the header of a block scalar. Returns the chomping mode and the explicit indentation, if
+  /// any.
   private mutating func scanBlockHeader() throws(YAMLError) -> (Chomping, Int?) {
     var chomping: Chomping?
     var indentation: Int?
@@ -273,7 +275,7 @@ extension YAMLScanner {
     return (chomping ?? .clip, indentation)
   }
 
-  /// Takes the empty lines in front of the text; the first other line tells its indentation.
+  /// Consumes leading empty lines and returns the indentation of the first non-empty line.
   private mutating func findIndentation(_ breaks: inout [UInt8]) throws(YAMLError) -> Int {
     var deepest = 0
     while true {

@@ -1,21 +1,21 @@
-/// Cuts a YAML text into tokens.
+/// Splits a YAML text into tokens.
 ///
-/// A line's indentation opens and closes blocks. Whether a value is a key shows only at the `:`
-/// behind it, so every place where a key may begin is remembered until its line ends, and the
-/// tokens that open the mapping are put in front of it then.
+/// Indentation opens and closes blocks. A key is recognized only at the `:` that follows it, so
+/// each possible key start is remembered until its line ends. The tokens that open the mapping are
+/// then inserted before it.
 struct YAMLScanner {
   let text: [UInt8]
   private(set) var offset = 0
   private var line = 1
-  /// From 0, in characters.
+  /// The current column in characters, starting at 0.
   private(set) var column = 0
   private(set) var tokens: [YAMLToken] = []
   var flowDepth: Int { flowStarts.count }
-  /// The column of the block that is open; -1 outside of all.
+  /// The column of the innermost open block, or -1 if there is none.
   private(set) var indent = -1
   private var indents: [Int] = []
   var isKeyAllowed = true
-  /// Where a key may have begun, for the block and each open flow collection.
+  /// The possible key start for the block context and for each open flow collection.
   private var possibleKeys: [PossibleKey?] = [nil]
 
   private struct PossibleKey {
@@ -23,15 +23,15 @@ struct YAMLScanner {
     let offset: Int
     let column: Int
     let position: TextPosition
-    /// Nothing but a key can stand there: a block mapping goes on in this column.
+    /// Whether this must be a key, because a block mapping continues in this column.
     let isRequired: Bool
   }
 
-  /// Beyond this many bytes, and on another line, nothing is a key without `?` (YAML 1.2.2 section
+  /// The maximum length of an implicit key, which must also be on one line (YAML 1.2.2 section
   /// 7.4.2).
   private static let keyBytesMax = 1024
 
-  /// Where the flow collections that are open began.
+  /// The start positions of the open flow collections.
   private var flowStarts: [TextPosition] = []
   private let flowDepthMax: Int
 
@@ -43,7 +43,8 @@ struct YAMLScanner {
 
   var position: TextPosition { TextPosition(line: line, column: column + 1) }
 
-  /// All tokens up to the end, or up to what is no token: the last one is `streamEnd` either way.
+  /// Scans until the end or the first error, and returns the error. The last token is always
+  /// `streamEnd`.
   mutating func scan() -> YAMLError? {
     do throws(YAMLError) {
       repeat { try scanToken() } while tokens.last?.content != .streamEnd
@@ -60,7 +61,7 @@ struct YAMLScanner {
 
   // MARK: - Bytes
 
-  /// 0 behind the end.
+  /// Returns the byte `ahead` positions after the current one, or 0 past the end.
   func byte(_ ahead: Int = 0) -> UInt8 {
     offset + ahead < text.count ? text[offset + ahead] : 0
   }
@@ -71,18 +72,17 @@ struct YAMLScanner {
   func isBlank(_ ahead: Int = 0) -> Bool { byte(ahead) == 0x20 || byte(ahead) == 0x09 }
   func isBreak(_ ahead: Int = 0) -> Bool { byte(ahead) == 0x0A || byte(ahead) == 0x0D }
 
-  /// White space or the end.
   func isWhitespaceOrEnd(_ ahead: Int = 0) -> Bool {
     isEnd(ahead) || isBlank(ahead) || isBreak(ahead)
   }
 
-  /// A byte-order mark: another file begins, which was put behind the ones before.
+  /// Whether a byte-order mark is next, which starts another concatenated file.
   var isFileStart: Bool { byte() == 0xEF && byte(1) == 0xBB && byte(2) == 0xBF }
 
-  /// Where a scalar without quotes ends at the latest.
+  /// Whether a document marker or a new file is next. Either one ends a plain scalar.
   var isDocumentEnd: Bool { isDocumentMark || isFileStart }
 
-  /// `---` or `...` on a line of its own.
+  /// Whether `---` or `...` is next, at the start of a line.
   var isDocumentMark: Bool {
     guard column == 0, byte() == UInt8(ascii: "-") || byte() == UInt8(ascii: ".") else {
       return false
@@ -90,7 +90,7 @@ struct YAMLScanner {
     return byte(1) == byte() && byte(2) == byte() && isWhitespaceOrEnd(3)
   }
 
-  /// One byte that is no line break.
+  /// Advances by `count` bytes, which must not include a line break.
   mutating func advance(_ count: Int = 1) {
     for _ in 0..<count {
       if byte() & 0xC0 != 0x80 { column += 1 }
@@ -98,7 +98,7 @@ struct YAMLScanner {
     }
   }
 
-  /// A line break, of one byte or two.
+  /// Advances past a line break of one or two bytes.
   mutating func advanceLine() {
     offset += byte() == 0x0D && byte(1) == 0x0A ? 2 : 1
     line += 1
@@ -146,7 +146,7 @@ struct YAMLScanner {
   private mutating func skipToToken() throws(YAMLError) {
     while true {
       while byte() == 0x20 || byte() == 0x09 && (flowDepth > 0 || !isKeyAllowed) { advance() }
-      // A line of nothing but white space and a comment indents nothing.
+      // Tabs are allowed on a line with only white space and a comment.
       if byte() == 0x09 {
         var ahead = 0
         while isBlank(ahead) { ahead += 1 }
@@ -165,7 +165,7 @@ struct YAMLScanner {
 
   // MARK: - Keys
 
-  /// Remembers that a key may begin here.
+  /// Records that a key may start at the current position.
   mutating func savePossibleKey() throws(YAMLError) {
     let isRequired = flowDepth == 0 && indent == column
     guard isKeyAllowed else { return }
@@ -175,7 +175,7 @@ struct YAMLScanner {
       isRequired: isRequired)
   }
 
-  /// Nothing that has begun in this collection is a key any more.
+  /// Discards the possible key of the current collection. Throws if a key was required.
   mutating func removePossibleKey() throws(YAMLError) {
     if let key = possibleKeys[flowDepth], key.isRequired {
       throw failure(.expected("':' after the key", found: "none"), at: key.position)
@@ -196,7 +196,7 @@ struct YAMLScanner {
 
   // MARK: - Blocks
 
-  /// Opens a block where the text is indented deeper; `token` is where its first token stands.
+  /// Opens a block if `column` is indented deeper, inserting its start token at index `token`.
   private mutating func openBlock(
     to column: Int, _ content: YAMLToken.Content, before token: Int, at location: TextPosition
   ) {
@@ -229,7 +229,7 @@ struct YAMLScanner {
     advance(3)
   }
 
-  /// What the file before left open ends; its last line may lack a line break.
+  /// Closes the blocks of the previous file, whose last line may lack a line break.
   private mutating func scanFileStart() throws(YAMLError) {
     if let start = flowStarts.last { throw failure(.unterminated("'[' or '{'", from: start)) }
     closeBlocks(to: -1)
@@ -353,7 +353,7 @@ struct YAMLScanner {
     append(.tag(scanWord()), at: location)
   }
 
-  /// Of an anchor, as YAML 1.1's readers take it.
+  /// Whether the byte is allowed in an anchor name, as in YAML 1.1 parsers.
   private func isNameByte(_ byte: UInt8) -> Bool {
     switch byte {
     case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
@@ -363,7 +363,7 @@ struct YAMLScanner {
     }
   }
 
-  /// Up to white space or what ends a value in a flow collection.
+  /// Scans up to white space or a flow indicator.
   private mutating func scanWord() -> String {
     let start = offset
     while !isWhitespaceOrEnd(), !isFlowIndicator(byte()) { advance() }

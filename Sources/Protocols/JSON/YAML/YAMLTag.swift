@@ -1,15 +1,15 @@
 import Base
 
-/// The tags of YAML's core (YAML 1.2.2 chapter 10), and what plain words mean.
+/// The tags of the YAML core schema (YAML 1.2.2 chapter 10), and the resolution of plain scalars.
 enum YAMLTag: String {
   case text = "string"
   case integer = "integer"
   case float = "float"
   case boolean = "boolean"
   case null = "null"
-  /// Base 64 of a text.
+  /// A base64-encoded string.
   case binary = "base64 string"
-  /// `!`, and every tag beyond the core: a scalar is a text whatever it looks like.
+  /// `!` or any non-core tag. A scalar with this tag is always a string.
   case other = "string or collection"
 
   init(_ tag: String) {
@@ -32,7 +32,7 @@ enum YAMLTag: String {
     }
   }
 
-  /// What a scalar means: by its tag, else by its look where it has no quotes.
+  /// Resolves a scalar by its tag or, if it is plain and untagged, by its content.
   static func resolve(
     _ text: String, _ isPlain: Bool, _ tag: YAMLTag?, at position: TextPosition
   ) throws(YAMLError) -> JSONValue {
@@ -56,10 +56,11 @@ enum YAMLTag: String {
     }
   }
 
-  /// The text of a key: JSON's keys are texts, and kubectl's YAML reader turns numbers and booleans
-  /// into such. Nil for any other.
+  /// Converts a key to a string. Like kubectl, it converts numbers and Booleans. Returns nil for
+  /// other types.
   ///
-  /// `token`: what the key is made of, since `1e6` and `1000000` are one number and two keys.
+  /// `token` is the key's source token, because `1e6` and `1000000` are equal numbers but different
+  /// keys.
   static func keyText(_ key: JSONValue, token: YAMLToken.Content) -> String? {
     switch key {
     case .string(let text): return text
@@ -73,7 +74,7 @@ enum YAMLTag: String {
     }
   }
 
-  /// Whether a plain word is just itself.
+  /// Whether the text resolves to a string when written as a plain scalar.
   static func isText(_ text: String) -> Bool {
     (try? plain(text, at: TextPosition(line: 1, column: 1)).string != nil && text != "<<") ?? false
   }
@@ -116,7 +117,7 @@ enum YAMLTag: String {
     return parseInteger(unsigned, isNegative) == nil
   }
 
-  /// Without underscores and sign; whether it is a minus.
+  /// Returns the number without underscores and sign, and whether it is negative.
   private static func parts(of text: String) -> (unsigned: String, isNegative: Bool) {
     let bytes = text.utf8.filter { $0 != UInt8(ascii: "_") }
     let isNegative = bytes.first == UInt8(ascii: "-")
@@ -124,7 +125,7 @@ enum YAMLTag: String {
     return (String(decoding: bytes.dropFirst(hasSign ? 1 : 0), as: UTF8.self), isNegative)
   }
 
-  /// Decimal, `0x`, `0o`, `0b`, and octal with a leading 0 as in YAML 1.1.
+  /// Parses an integer: decimal, `0x`, `0o`, `0b`, or octal with a leading 0 as in YAML 1.1.
   private static func parseInteger(_ unsigned: String, _ isNegative: Bool) -> JSONNumber? {
     var digits = Substring(unsigned)
     var radix = 10
@@ -157,7 +158,7 @@ enum YAMLTag: String {
       if let sign = rest.first, sign == "-" || sign == "+" { rest = rest.dropFirst() }
       guard !consumeDigits(&rest).isEmpty else { return nil }
     }
-    // Go reads what is beyond a double's range as a text.
+    // Go treats a number outside the range of a double as a string.
     guard rest.isEmpty, let magnitude = Double(unsigned), magnitude.isFinite else { return nil }
     return JSONNumber(go: isNegative ? -magnitude : magnitude).map(JSONValue.number)
   }

@@ -1,4 +1,4 @@
-/// What a YAML text consists of (YAML 1.2.2 chapters 6 to 9).
+/// A token of a YAML text (YAML 1.2.2 chapters 6 to 9).
 struct YAMLToken {
   enum Content: Equatable {
     case streamEnd
@@ -18,7 +18,7 @@ struct YAMLToken {
     case blockEntry
     /// `,`
     case flowEntry
-    /// A key follows: `? `, or found behind it by its `:`.
+    /// A key follows: either an explicit `? `, or inserted when the key's `:` is found.
     case key
     /// `:`
     case value
@@ -26,14 +26,14 @@ struct YAMLToken {
     case anchor(String)
     /// As written, with its `!`.
     case tag(String)
-    /// A plain scalar has no quotes: its words may mean other than a text.
+    /// A plain scalar has no quotes and may resolve to a type other than string.
     case scalar(String, isPlain: Bool)
   }
 
   let content: Content
   let position: TextPosition
 
-  /// For error texts.
+  /// A description for error messages.
   var name: String {
     switch content {
     case .streamEnd: "the end of the input"

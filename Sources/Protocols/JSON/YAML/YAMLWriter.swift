@@ -1,15 +1,16 @@
 import Base
 
 extension JSONValue {
-  /// The value as YAML in block style, as kubectl prints it: two spaces a level, sequences in their
-  /// mapping's own column. Ends with a line break.
+  /// The value as block-style YAML, as kubectl prints it: two spaces per level, with sequences not
+  /// indented under their key. Ends with a line break.
   public var yaml: String {
     var buffer = ByteBuffer()
     writeYAML(into: &buffer, level: 0, isFirst: true)
     return buffer.take().text
   }
 
-  /// `isFirst`: the value begins where the buffer is, behind `- ` or at the start of the text.
+  /// `isFirst` means that the value starts on the current line, after `- ` or at the start of the
+  /// text.
   private func writeYAML(into buffer: inout ByteBuffer, level: Int, isFirst: Bool) {
     guard level < Self.indentedLevelsMax else {
       if !isFirst { buffer.indent(level) }
@@ -63,7 +64,7 @@ extension JSONValue {
     }
   }
 
-  /// Behind a key and its colon.
+  /// Writes the value after a key and its colon.
   private func writeYAMLMember(into buffer: inout ByteBuffer, level: Int) {
     switch self {
     case .array(let elements) where !elements.isEmpty:
@@ -94,7 +95,7 @@ extension ByteBuffer {
     write(":")
   }
 
-  /// As a plain text, a block of lines or a quoted text, whichever says it.
+  /// Writes a string as a plain, block or quoted scalar, using the first style that preserves it.
   fileprivate mutating func writeYAML(text: String, level: Int) {
     if text.isPlainYAML {
       write(text)
@@ -112,7 +113,7 @@ extension ByteBuffer {
     write("|")
     if lines.last?.isEmpty == true {
       lines.removeLast()
-      // A block's own line break is one; more of them need to be kept.
+      // A block keeps one trailing line break by default; more require `+`.
       if lines.last?.isEmpty == true { write("+") }
     } else {
       write("-")
@@ -147,14 +148,14 @@ extension String {
   /// Whether the quoted key could exceed YAML's limit of 1,024 characters for a key without `?`.
   fileprivate var needsExplicitKey: Bool { utf8.count * 6 + 2 > 1024 }
 
-  /// Whether the text, without quotes, is read as this text.
+  /// Whether the string can be written without quotes and parsed back unchanged.
   fileprivate var isPlainYAML: Bool {
     guard let first = utf8.first, let last = utf8.last, first != 0x20, last != 0x20 else {
       return false
     }
     var previous: UInt8 = 0
     for byte in utf8 {
-      // Beyond ASCII lie characters that some readers take for line breaks.
+      // Some parsers treat certain non-ASCII characters as line breaks.
       guard byte >= 0x20, byte < 0x7F else { return false }
       if previous == UInt8(ascii: ":"), byte == 0x20 { return false }
       if previous == 0x20, byte == UInt8(ascii: "#") { return false }
@@ -169,7 +170,7 @@ extension String {
     return !looksLikeTime && YAMLTag.isText(self)
   }
 
-  /// Dates, times and base-60 numbers: other readers take them for such.
+  /// Whether other parsers could read the string as a date, a time or a base-60 number.
   private var looksLikeTime: Bool {
     guard let first = utf8.first, first < UInt8(ascii: ":"), first >= UInt8(ascii: "+") else {
       return false
@@ -179,11 +180,10 @@ extension String {
     } && utf8.contains { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }
   }
 
-  /// Several lines that a block scalar keeps as they are.
+  /// Whether the string has several lines that a block scalar preserves exactly.
   fileprivate var isYAMLBlock: Bool {
     guard utf8.contains(0x0A), first != "\n" else { return false }
-    // A line of spaces alone, or a first line that begins with them, needs more care than it is
-    // worth.
+    // Lines of only spaces, and a first line with leading spaces, would need special handling.
     return !hasPrefix(" ") && !utf8.contains { $0 < 0x20 && $0 != 0x0A || $0 >= 0x7F }
       && !split(byte: "\n", omittingEmptySubsequences: true).contains {
         $0.utf8.allSatisfy { $0 == 0x20 } || $0.hasSuffix(" ")
