@@ -1,26 +1,26 @@
 public import Base
 internal import Linux
 
-/// Runs one core on a loop: gathers its events, steps it at the turn's end, carries out its effects
-/// in order, and wakes it in time.
+/// Runs a core on an event loop. It batches the core's events, steps it at the end of each loop
+/// iteration, performs its effects in order, and schedules its ticks.
 ///
-///     shell --take--> events --turn's end--> core.step --effects--> shell
-///                        ^                                            |
-///                        +-- tick <-- timer <---------- wake ---------+
+///     owner --enqueue--> events --iteration end--> core.step --effects--> owner
+///                          ^                                               |
+///                          +-- tick <-- timer <------------ wake ----------+
 ///
-/// An event that an effect causes is stepped behind all effects of its step, in the same turn.
-/// Every verb is for the loop's thread.
+/// An event caused by an effect is processed after all effects of that step, in the same iteration.
+/// All methods must be called on the loop's thread.
 ///
-/// What runs for each event and step is inlinable: in another module it is then made for the core's
-/// own types, which halves its cost.
+/// The per-event and per-step code is inlinable, so that other modules can specialize it for the
+/// core's types, which halves its cost.
 public final class CoreHost<HostedCore: Core & ~Copyable> {
-  /// The core between its steps: for questions, such as how far it is, and for what a shell lends
-  /// it, such as a file in the place of memory.
+  /// The core, for access between steps: to query its state, or to give it resources, such as a
+  /// file instead of memory.
   public var core: HostedCore {
     @inlinable _read { yield storedCore }
     @inlinable _modify { yield &storedCore }
   }
-  /// Hears how long each step took.
+  /// Called with the duration of each step.
   public var onStep: ((Duration) -> Void)?
 
   @usableFromInline let loop: EventLoop
@@ -32,7 +32,7 @@ public final class CoreHost<HostedCore: Core & ~Copyable> {
   @usableFromInline var isClosed = false
   private var timer: (timer: LoopTimer, due: Instant)?
 
-  /// Events, or effects, of one step whose room is kept for the next one.
+  /// The maximum number of events or effects for which array capacity is retained between steps.
   @inlinable static var retainedCapacity: Int { 1_024 }
 
   public init(_ core: consuming HostedCore, on loop: EventLoop) {
@@ -41,12 +41,13 @@ public final class CoreHost<HostedCore: Core & ~Copyable> {
     self.loop = loop
   }
 
-  /// Names who carries the effects out; it must be there before the first event.
+  /// Sets the function that performs effects. Must be called before the first event.
   public func setEffectHandler(_ perform: @escaping (HostedCore.Effect) -> Void) {
     self.perform = perform
   }
 
-  /// Hands in what happened. The core is stepped at the end of this turn, once for all of it.
+  /// Queues an event. The core is stepped once with all queued events at the end of this loop
+  /// iteration.
   @inlinable
   public func enqueue(_ event: HostedCore.Event) {
     loop.preconditionOnLoop()
@@ -57,7 +58,7 @@ public final class CoreHost<HostedCore: Core & ~Copyable> {
     loop.atIterationEnd { [self] in step() }
   }
 
-  /// Sees to it that the core gets a tick at `due`; an earlier one that was asked for stands.
+  /// Schedules a tick at `due`, unless an earlier tick is already scheduled.
   public func wake(at due: Instant) {
     loop.preconditionOnLoop()
     guard !isClosed else { return }
@@ -72,7 +73,7 @@ public final class CoreHost<HostedCore: Core & ~Copyable> {
     timer = (newTimer, due)
   }
 
-  /// Steps the core no more; effects of the step under way are still carried out.
+  /// Stops stepping the core. The effects of the current step are still performed.
   public func close() {
     loop.preconditionOnLoop()
     isClosed = true
@@ -87,7 +88,8 @@ public final class CoreHost<HostedCore: Core & ~Copyable> {
     guard !events.isEmpty, let perform else {
       return precondition(events.isEmpty, "nobody carries out what the core decides")
     }
-    // Taken out: what an effect causes at once is gathered for the next step.
+    // Swap the arrays out, so that events caused synchronously by effects are queued for the next
+    // step.
     var (batch, stepEffects) = ([HostedCore.Event](), [HostedCore.Effect]())
     swap(&batch, &events)
     swap(&stepEffects, &effects)
@@ -95,7 +97,7 @@ public final class CoreHost<HostedCore: Core & ~Copyable> {
     storedCore.step(batch, at: startedAt, into: &stepEffects)
     if let onStep { onStep(elapsed(since: startedAt.instant)) }
     for effect in stepEffects { perform(effect) }
-    // Their room is used again, unless one step in many has made them large.
+    // Reuse the arrays' capacity, unless an unusually large step has grown them.
     batch.removeAll(keepingCapacity: batch.count <= Self.retainedCapacity)
     stepEffects.removeAll(keepingCapacity: stepEffects.count <= Self.retainedCapacity)
     if events.isEmpty { swap(&batch, &events) }

@@ -1,33 +1,33 @@
 import Base
 public import Linux
 
-/// Changes in folders as events of a loop.
+/// Delivers directory changes as events on a loop.
 ///
-/// Linux allows a user 128 inotify instances by default. Where none is left, twice a second
-/// "anything may have changed" is told instead.
+/// Linux allows 128 inotify instances per user by default. If none is available, it reports twice a
+/// second that anything may have changed.
 public final class DirectoryWatchSource: EventSource {
   private let loop: EventLoop
   private let watch: DirectoryWatch?
-  /// Of `watch`.
+  /// The descriptor of `watch`.
   private let descriptor: Int32?
   private let handler: ([Change]) -> Void
   private var polling: RepeatingTimer?
 
   private static let pollingInterval = Duration.milliseconds(500)
 
-  /// Names one folder.
+  /// Identifies a watched directory.
   public enum Token: Hashable, Sendable {
     case watched(DirectoryWatch.Token)
     case polled(directory: String)
   }
 
   public struct Change: Hashable, Sendable {
-    /// Nil where nobody knows: anything may have changed.
+    /// The changed directory, or nil if anything may have changed.
     public let directory: Token?
     public let name: String
   }
 
-  /// The loop holds the source until `close`.
+  /// The loop retains the source until `close`.
   public init(loop: EventLoop, handler: @escaping ([Change]) -> Void) throws(Errno) {
     self.loop = loop
     self.handler = handler
@@ -47,7 +47,8 @@ public final class DirectoryWatchSource: EventSource {
     }
   }
 
-  /// Changes are told late, because the user's inotify instances or watches are all taken.
+  /// Whether changes are reported late, because the user's inotify instances or watches are
+  /// exhausted.
   public var isPolling: Bool { polling != nil }
 
   private func poll() {
@@ -57,13 +58,13 @@ public final class DirectoryWatchSource: EventSource {
     }
   }
 
-  /// The same folder again gives the same token. `writes`: every write is told, and names that are
-  /// made.
+  /// Watches a directory. Adding it again returns the same token. With `writes`, every write and
+  /// file creation is reported too.
   public func add(_ directory: String, writes: Bool = false) throws(Errno) -> Token {
     do throws(Errno) {
       if let token = try watch?.add(directory, writes: writes) { return .watched(token) }
     } catch {
-      // What inotify_add_watch(2) says where the user has no watch left.
+      // inotify_add_watch(2) returns this error if the user has no watches left.
       guard error == .noSpace else { throw error }
       poll()
     }

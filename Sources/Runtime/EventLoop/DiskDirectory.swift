@@ -1,10 +1,10 @@
 internal import Base
 internal import Linux
 
-/// The files below one folder, with the files in use kept open. One thread at a time.
+/// The files under one directory, with a cache of open descriptors. Used by one thread at a time.
 struct DiskDirectory: ~Copyable {
   private let root: FileDescriptor
-  /// Few: a log's segments, a checkpoint in the making.
+  /// The open files. There are few: log segments and a checkpoint in progress.
   private var openFiles: [FilePath: OpenFile] = [:]
   private var useCount: UInt64 = 0
 
@@ -38,7 +38,7 @@ struct DiskDirectory: ~Copyable {
       try translatingErrors(path) { () throws(Errno) in try file.descriptor.syncData() }
     case .syncDirectory(let path): try syncDirectory(path)
     case .rename(let source, let target):
-      // What is open under the target's name is another file from now on.
+      // A descriptor cached under the target's name now refers to the replaced file.
       openFiles[target] = nil
       let file = openFiles.removeValue(forKey: source)
       try translatingErrors(source) { () throws(Errno) in
@@ -97,7 +97,8 @@ struct DiskDirectory: ~Copyable {
     openFiles[path] = nil
     do {
       let descriptor = try Files.open(path.text, in: root, [.read, .write, .create, .truncate])
-      // Zeros and not only fallocate: unwritten extents cost a journal entry at each later sync.
+      // Write zeros instead of only using fallocate, because unwritten extents cost a journal entry
+      // at each later sync.
       let zeros = Bytes(Array(repeating: 0, count: min(size, DiskOperation.fillBytesMax)))
       var offset = 0
       while offset < size {

@@ -2,11 +2,11 @@ public import Base
 public import Linux
 internal import Synchronization
 
-/// The disk seam on a real file system: a thread that runs submissions one after the other and
-/// answers on the loop.
+/// Implements `Disk` on a real file system. A dedicated thread runs submissions sequentially and
+/// reports completions on the loop.
 public final class DiskThread: Disk, @unchecked Sendable {
-  // Safety: `queue` and `directory` are under their locks, `available` is safe on every thread, and
-  // `completion` is reached on the loop only.
+  // Safety: `queue` and `directory` are protected by their locks, `available` is thread-safe, and
+  // `completion` is accessed only on the loop.
   private let loop: EventLoop
   private let directory: Mutex<DiskDirectory>
   private let queue = Mutex(Queue())
@@ -24,8 +24,8 @@ public final class DiskThread: Disk, @unchecked Sendable {
     var isClosed = false
   }
 
-  /// Starts the thread. `root` is an existing folder. `completion` runs on the loop, once for each
-  /// submission and in their order; a nil error means that every operation succeeded.
+  /// Starts the thread. `root` must be an existing directory. `completion` runs on the loop, once
+  /// per submission and in order; a nil error means that every operation succeeded.
   public init(
     root: String, loop: EventLoop,
     completion: @escaping (DiskToken, DiskError?) -> Void
@@ -37,7 +37,7 @@ public final class DiskThread: Disk, @unchecked Sendable {
     try Thread.start(name: "disk") { [self] in serve() }
   }
 
-  /// Ends the thread after what was submitted; its last completions still come.
+  /// Stops the thread after the pending submissions, whose completions are still delivered.
   public func close() {
     queue.withLock { $0.isClosed = true }
     available.signal()

@@ -1,10 +1,10 @@
 internal import Linux
 internal import Synchronization
 
-/// Async code on the loop: an actor names the loop as its `unownedExecutor`, or a task is given it
-/// as `executorPreference`; then no resume goes through the global pool.
+/// Runs async code on the loop. An actor uses the loop as its `unownedExecutor`, or a task as its
+/// `executorPreference`, so that no resumption goes through the global pool.
 extension EventLoop: SerialExecutor, TaskExecutor {
-  /// Any thread.
+  /// May be called from any thread.
   public func enqueue(_ job: consuming ExecutorJob) {
     enqueue(.job(UnownedJob(job)))
   }
@@ -21,8 +21,8 @@ extension EventLoop: SerialExecutor, TaskExecutor {
     preconditionOnLoop()
   }
 
-  /// Runs an async body on this loop and serves turns until it ends: the bridge from a program's
-  /// blocking `main`. Not from within the loop.
+  /// Runs the loop until an async body finishes on it, as a bridge from a blocking `main`. Must not
+  /// be called from within the loop.
   public func runBlocking<Value>(
     _ body: sending @escaping () async throws -> Value
   ) throws -> Value {
@@ -48,10 +48,10 @@ private final class ResultBox<Value>: @unchecked Sendable {
   nonisolated(unsafe) var result: Result<Value, any Error>?
 }
 
-/// What only the loop's thread may touch, carried through closures that other threads hold.
+/// A value that only the loop's thread may access, but that closures on other threads may capture.
 public final class LoopBound<Value>: @unchecked Sendable {
-  // Safety: `value` is reached through a check of the thread only; the last release may be
-  // anywhere, so a value must not care where it ends.
+  // Safety: `value` is accessed only after a thread check. The last release may happen on any
+  // thread, so the value must tolerate that.
   private let loop: EventLoop
   private var stored: Value?
   private var factory: (() -> Value)?
@@ -62,7 +62,7 @@ public final class LoopBound<Value>: @unchecked Sendable {
     stored = value
   }
 
-  /// From any thread: the value is made on the loop when it is first reached for.
+  /// May be called from any thread. The value is created on the loop at first access.
   public init(on loop: EventLoop, _ factory: sending @escaping () -> Value) {
     self.loop = loop
     self.factory = factory
@@ -84,7 +84,7 @@ public final class LoopBound<Value>: @unchecked Sendable {
         stored = factory?()
         factory = nil
       }
-      // Taken out, so that a collection in it is changed in place.
+      // Move the value out, so that a collection in it is mutated in place.
       guard var current = stored.take() else { preconditionFailure("reached for while it changes") }
       defer { stored = current }
       yield &current

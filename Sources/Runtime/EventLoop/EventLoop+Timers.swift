@@ -1,14 +1,15 @@
 internal import Base
 internal import Linux
 
-/// Names a timer of one loop.
+/// Identifies a timer of an event loop.
 public struct LoopTimer: Hashable, Sendable {
   let number: UInt64
-  /// Where its body is, as long as it is set.
+  /// The index of the slot that holds its body while it is scheduled.
   let slot: Int
 }
 
-/// Timers by deadline; those with the same deadline fire in the order in which they were set.
+/// Timers ordered by deadline. Timers with equal deadlines fire in the order in which they were
+/// scheduled.
 struct TimerQueue {
   private struct Entry: Comparable {
     let deadline: Instant
@@ -21,7 +22,7 @@ struct TimerQueue {
   }
 
   private struct Slot {
-    /// Of the timer that is set here; 0 for none.
+    /// The number of the timer in this slot, or 0 if the slot is free.
     var number: UInt64
     var deadline: Instant
     var body: LoopWork?
@@ -33,7 +34,7 @@ struct TimerQueue {
   private var nextNumber: UInt64 = 1
 
   var count: Int { slots.count - freeSlots.count }
-  /// Those of cancelled timers included.
+  /// The number of heap entries, including those of cancelled timers.
   var entryCount: Int { heap.count }
 
   mutating func add(_ deadline: Instant, _ body: @escaping () -> Void) -> LoopTimer {
@@ -54,7 +55,7 @@ struct TimerQueue {
   mutating func remove(_ timer: LoopTimer) -> Bool {
     guard isScheduled(timer) else { return false }
     _ = releaseSlot(timer)
-    // Cancelled entries stay in the heap; a heap that is mostly dead is built anew.
+    // Cancelled entries stay in the heap. Rebuild it when most entries are cancelled.
     if heap.count > 64 && heap.count > 4 * count { rebuild() }
     return true
   }
@@ -69,7 +70,7 @@ struct TimerQueue {
     return body
   }
 
-  /// The deadline of the first timer that is still set.
+  /// The earliest deadline of a scheduled timer.
   var nextDeadline: Instant? {
     mutating get {
       while let first = heap.first {
@@ -98,25 +99,26 @@ struct TimerQueue {
 }
 
 extension EventLoop {
-  /// Runs `body` once, `delay` from now at the earliest and about a millisecond later at best.
+  /// Runs `body` once, no earlier than `delay` from now. The timer resolution is about a
+  /// millisecond.
   @discardableResult
   public func schedule(after delay: Duration, _ body: @escaping () -> Void) -> LoopTimer {
     preconditionOnLoop()
     return timers.add(Machine.now() + delay, body)
   }
 
-  /// True where the timer was still set: its body will not run.
+  /// Cancels a timer. Returns true if it was still scheduled, in which case its body will not run.
   @discardableResult
   public func cancel(_ timer: LoopTimer) -> Bool {
     preconditionOnLoop()
     return timers.remove(timer)
   }
 
-  /// Timers that are set.
+  /// The number of scheduled timers.
   public var timerCount: Int { timers.count }
 
-  /// Runs `body` every `interval`, the first time after one. What a stalled loop missed is left
-  /// out, not made up for.
+  /// Runs `body` every `interval`, starting after the first interval. Runs missed by a stalled loop
+  /// are skipped.
   public func scheduleRepeating(
     every interval: Duration, _ body: @escaping () -> Void
   ) -> RepeatingTimer {
@@ -126,7 +128,7 @@ extension EventLoop {
   }
 }
 
-/// A timer that sets itself again; it ends with `cancel`, not with this object.
+/// A timer that reschedules itself. It stops on `cancel`, not when this object is released.
 public final class RepeatingTimer {
   private let loop: EventLoop
   private let interval: Duration
@@ -149,7 +151,7 @@ public final class RepeatingTimer {
   }
 
   private func fire() {
-    // From deadline to deadline, so that the rate does not drift with the loop's latency.
+    // Advance from the previous deadline, so that the rate does not drift with the loop's latency.
     deadline = max(deadline + interval, Machine.now())
     timer = loop.timers.add(deadline) { self.fire() }
     body()

@@ -2,26 +2,28 @@ public import Base
 public import Linux
 internal import Synchronization
 
-/// A descriptor's owner, told on the loop's thread what it is ready for.
+/// The owner of a descriptor, notified of its readiness on the loop's thread.
 public protocol EventSource: AnyObject {
   func ready(_ readiness: Epoll.Readiness)
 }
 
-/// A closure as it is: in an array or an optional by itself it would be wrapped in another one.
+/// Wraps a closure. Stored directly in an array or an optional, it would be wrapped in a second
+/// closure.
 struct LoopWork {
   let run: () -> Void
 }
 
-/// One thread that waits for descriptors, timers and work from other threads, and serves them in
-/// turns:
+/// A single-threaded event loop for descriptors, timers and work from other threads. Each iteration
+/// runs these phases:
 ///
-///     wait -> ready descriptors -> due timers -> submitted work -> turn-end hooks -> turn-end work
+///     wait -> ready descriptors -> due timers -> submitted work -> end hooks -> end work
 ///
-/// Level-triggered: what was not read is reported again. Every verb but `submit`, `stop`, `enqueue`
-/// and `isOnLoop` is for the loop's thread: the one that made the loop, until another calls `run`.
+/// Readiness is level-triggered: unread data is reported again. All members except `submit`,
+/// `stop`, `enqueue` and `isOnLoop` must be used on the loop's thread, which is the creating thread
+/// until another calls `run`.
 @safe public final class EventLoop: @unchecked Sendable {
-  // Safety: `owner` and `mailbox` are for all threads. The rest is touched by the loop's thread
-  // only, which every verb checks.
+  // Safety: `owner` and `mailbox` are thread-safe. The rest is accessed only on the loop's thread,
+  // which every method checks.
   private let owner: Atomic<UInt64>
   private let mailbox = Mutex(Mailbox())
   private let waker: EventDescriptor
@@ -38,12 +40,12 @@ struct LoopWork {
   private var iterationEndWork: [LoopWork] = []
   private var isStopping = false
 
-  /// Monotonic time at the beginning of this turn: cheap, up to one turn old.
+  /// The monotonic time at the start of this iteration. Cheap to read, but up to one iteration old.
   public private(set) var now: Instant
-  /// Turns since the loop was made.
+  /// The number of iterations since the loop was created.
   public private(set) var iterationCount: UInt64 = 0
 
-  /// Connections read into this and copy out what came.
+  /// A shared buffer that connections read into before copying out the received bytes.
   let readBuffer: UnsafeMutableRawBufferPointer
 
   enum Work {
@@ -64,7 +66,7 @@ struct LoopWork {
 
   private enum Bounds {
     static let readBytes = 64 << 10
-    /// Rounds of work that work itself has submitted, before descriptors get their turn again.
+    /// The maximum rounds of work submitted by other work before descriptors are polled again.
     static let roundsPerIteration = 16
   }
 
@@ -93,13 +95,13 @@ struct LoopWork {
     precondition(isOnLoop, "\(function) belongs on the loop's thread")
   }
 
-  /// Runs `work` on the loop's thread in one of its next turns, in the order of submission. Any
-  /// thread.
+  /// Runs `work` on the loop's thread in an upcoming iteration, in order of submission. May be
+  /// called from any thread.
   public func submit(_ work: sending @escaping () -> Void) {
     enqueue(.closure(work))
   }
 
-  /// As `submit`, for what is confined to the loop: the caller is on its thread.
+  /// Like `submit`, for non-sendable work. Must be called on the loop's thread.
   public func submitLocally(_ work: @escaping () -> Void) {
     preconditionOnLoop()
     localWork.append(.closure(work))
@@ -123,19 +125,20 @@ struct LoopWork {
 
   // MARK: - Running
 
-  /// Serves turns on the calling thread, which owns the loop from now on, until `stop`.
+  /// Runs the loop until `stop`. The calling thread becomes the loop's thread.
   public func run() {
     run { false }
   }
 
-  /// Serves turns until `isDone`, asked before each turn, or until `stop`.
+  /// Runs the loop until `stop`, or until `isDone` returns true. It is checked before each
+  /// iteration.
   public func run(until isDone: () -> Bool) {
     owner.store(Machine.threadToken, ordering: .relaxed)
     isStopping = false
     while !isStopping && !isDone() { runIteration() }
   }
 
-  /// Serves turns until `isDone`; false where `limit` passed before.
+  /// Runs the loop until `isDone` returns true. Returns false if `limit` elapsed first.
   public func run(atMost limit: Duration, until isDone: () -> Bool) -> Bool {
     let deadline = Machine.now() + limit
     let timer = schedule(after: limit) {}
@@ -144,7 +147,7 @@ struct LoopWork {
     return isDone()
   }
 
-  /// Ends `run` after the current turn. Any thread.
+  /// Ends `run` after the current iteration. May be called from any thread.
   public func stop() {
     submit { [self] in isStopping = true }
   }
@@ -161,12 +164,12 @@ struct LoopWork {
     for event in ready { dispatch(event.data, event.readiness) }
     runTimers()
     runSubmitted()
-    // Hooks may add work for the turn's end, such as the flush of a connection.
+    // Hooks may add end-of-iteration work, such as flushing a connection.
     for hook in iterationEndHooks { hook.run() }
     runIterationEndWork()
   }
 
-  /// What such work adds stands behind it and runs too.
+  /// Runs the end-of-iteration work, including work that is added meanwhile.
   private func runIterationEndWork() {
     var done = 0
     var count = iterationEndWork.count
@@ -182,7 +185,8 @@ struct LoopWork {
   private func dispatch(_ data: UInt64, _ readiness: Epoll.Readiness) {
     if data == UInt64.max { return }
     let number = Int(truncatingIfNeeded: data & 0xFFFF_FFFF)
-    // An earlier source of this turn may have closed this one, and its number may be in use again.
+    // An earlier source in this iteration may have closed this descriptor, and its number may have
+    // been reused.
     guard number < registrations.count, let registration = registrations[number],
       registration.generation == UInt32(truncatingIfNeeded: data >> 32)
     else { return }
@@ -190,11 +194,11 @@ struct LoopWork {
   }
 
   private func waitMilliseconds() -> Int32 {
-    // Turn-end work may come from outside a turn: from set-up before `run`.
+    // End-of-iteration work may be added outside an iteration, during setup before `run`.
     if !localWork.isEmpty || !iterationEndWork.isEmpty || isStopping { return 0 }
     guard let deadline = timers.nextDeadline else { return -1 }
     let remaining = (deadline - Machine.now()).nanoseconds
-    // Rounded up: a turn before the deadline would only wait again.
+    // Round up, because waking before the deadline would only cause another wait.
     return remaining <= 0 ? 0 : Int32(clamping: (remaining - 1) / 1_000_000 + 1)
   }
 
@@ -220,7 +224,7 @@ struct LoopWork {
   }
 
   private func drainMailbox() {
-    // Safety: what the mailbox held now belongs to this thread alone.
+    // Safety: the drained work now belongs to this thread alone.
     nonisolated(unsafe) var drained: [Work] = []
     mailbox.withLock { box in
       unsafe swap(&drained, &box.work)
@@ -231,7 +235,7 @@ struct LoopWork {
 
   // MARK: - Descriptors
 
-  /// Reports the descriptor's readiness to `source`, which the loop holds until `deregister`.
+  /// Reports the descriptor's readiness to `source`, which the loop retains until `deregister`.
   public func register(
     _ number: Int32, _ interest: Epoll.Readiness, _ source: any EventSource
   ) throws(Errno) {
@@ -244,7 +248,7 @@ struct LoopWork {
     registrations[Int(number)] = Registration(source: source, generation: generation)
   }
 
-  /// Changes what a registered descriptor is asked about.
+  /// Changes the events that are monitored for a registered descriptor.
   public func update(_ number: Int32, _ interest: Epoll.Readiness) {
     preconditionOnLoop()
     guard let registration = registrations[Int(number)] else {
@@ -258,7 +262,7 @@ struct LoopWork {
     }
   }
 
-  /// Before the descriptor is closed.
+  /// Stops monitoring a descriptor. Call this before closing it.
   public func deregister(_ number: Int32) {
     preconditionOnLoop()
     precondition(registrations[Int(number)] != nil, "descriptor \(number) is not registered")
@@ -270,16 +274,16 @@ struct LoopWork {
     }
   }
 
-  // MARK: - The end of a turn
+  // MARK: - End of an iteration
 
-  /// Runs at the end of every turn, in the order in which hooks were added, before `atIterationEnd`
-  /// work.
+  /// Adds a hook that runs at the end of every iteration, in order of addition, before
+  /// `atIterationEnd` work.
   public func onEveryIterationEnd(_ hook: @escaping () -> Void) {
     preconditionOnLoop()
     iterationEndHooks.append(LoopWork(run: hook))
   }
 
-  /// Runs once, at the end of this turn; work added by such work runs in the same turn.
+  /// Runs `work` once, at the end of this iteration. Work that it adds runs in the same iteration.
   public func atIterationEnd(_ work: @escaping () -> Void) {
     preconditionOnLoop()
     iterationEndWork.append(LoopWork(run: work))

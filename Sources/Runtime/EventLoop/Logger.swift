@@ -2,13 +2,13 @@ internal import Base
 internal import Linux
 internal import Synchronization
 
-/// How much a log line matters.
+/// The severity of a log message.
 public enum LogLevel: Int, Comparable, Sendable, CaseIterable {
   case debug, info, warn, error
 
   public static func < (left: LogLevel, right: LogLevel) -> Bool { left.rawValue < right.rawValue }
 
-  /// Reads etcd's names (`--log-level`): debug, info, warn, error.
+  /// Parses etcd's level names (`--log-level`): debug, info, warn, error.
   public init?(name: String) {
     guard let level = LogLevel.allCases.first(where: { $0.name == name }) else { return nil }
     self = level
@@ -24,7 +24,8 @@ public enum LogLevel: Int, Comparable, Sendable, CaseIterable {
   }
 }
 
-/// Writes lines about one component: `2026-11-22T17:30:00.123Z INFO raft became leader term=4`.
+/// Writes the log lines of one component: `2026-11-22T17:30:00.123Z INFO raft became leader
+/// term=4`.
 public struct Logger: Sendable {
   public let component: String
   public let minimum: LogLevel
@@ -34,12 +35,12 @@ public struct Logger: Sendable {
   /// A receiver of a message and its fields, unformatted.
   public typealias Handler = @Sendable (LogLevel, String, [(name: String, value: String)]) -> Void
 
-  /// Lines go to standard error, each by one write.
+  /// Creates a logger that writes to standard error, with one write per line.
   public init(_ component: String, minimum: LogLevel = .info) {
     self.init(component, minimum: minimum, sink: Logger.writeToStandardError)
   }
 
-  /// Lines go to `sink`, without a newline; on any thread.
+  /// Creates a logger that passes lines to `sink`, without a newline, on any thread.
   public init(
     _ component: String, minimum: LogLevel, sink: @escaping @Sendable (String) -> Void
   ) {
@@ -48,13 +49,13 @@ public struct Logger: Sendable {
     self.sink = sink
   }
 
-  /// Messages go to `handler` instead of being formatted; on any thread.
+  /// Creates a logger that passes unformatted messages to `handler`, on any thread.
   public init(_ component: String, handler: @escaping Handler) {
     self.init(component)
     self.handler = handler
   }
 
-  /// The same sink and level for another component.
+  /// Returns a logger with the same sink and level for another component.
   public func named(_ component: String) -> Logger {
     var logger = Logger(component, minimum: minimum, sink: sink)
     logger.handler = handler
@@ -94,7 +95,8 @@ public struct Logger: Sendable {
     sink(Logger.line(time, level, component, message(), fields()))
   }
 
-  /// As a pure component's notes have them: each field a name and a value.
+  /// Logs a message whose fields are `[name, value]` pairs, as in the log events of pure
+  /// components.
   public func log(_ level: LogLevel, _ message: String, pairs: [[String]]) {
     guard level >= minimum else { return }
     precondition(pairs.allSatisfy { $0.count == 2 }, "a field is a name and a value")
@@ -126,7 +128,8 @@ public struct Logger: Sendable {
     }
   }
 
-  /// What came from outside must not forge a line of its own or a terminal's control sequence.
+  /// Escapes the text, so that untrusted input cannot forge log lines or terminal control
+  /// sequences.
   private static func append(_ text: String, to line: inout String, quoted: Bool = false) {
     for scalar in text.unicodeScalars {
       switch scalar {

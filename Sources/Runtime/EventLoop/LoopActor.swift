@@ -1,5 +1,5 @@
-/// An actor whose code runs on a loop's thread, between the loop's callbacks: those reach it with
-/// `assumeIsolated`, without a hop.
+/// An actor that runs on a loop's thread. The loop's callbacks can access it with `assumeIsolated`,
+/// without an executor hop.
 public protocol LoopActor: Actor {
   nonisolated var loop: EventLoop { get }
 }

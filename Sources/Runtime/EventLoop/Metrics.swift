@@ -2,7 +2,7 @@ internal import Base
 internal import Linux
 internal import Synchronization
 
-/// Counts up. Any thread.
+/// A thread-safe metric that only increases.
 public final class Counter: Sendable {
   private let count = Atomic<UInt64>(0)
 
@@ -16,7 +16,7 @@ public final class Counter: Sendable {
   }
 }
 
-/// Goes up and down. Any thread.
+/// A thread-safe metric that can increase and decrease.
 public final class Gauge: Sendable {
   private let bits = Atomic<UInt64>(0)
 
@@ -33,19 +33,19 @@ public final class Gauge: Sendable {
   }
 }
 
-/// Counts values by size. Any thread.
+/// A thread-safe metric that counts observations in buckets.
 public final class Histogram: Sendable {
-  /// Upper bounds of the buckets, ascending; one for all others follows by itself.
+  /// The upper bounds of the buckets, in ascending order. A final `+Inf` bucket is implicit.
   public let bounds: [Double]
   private let state: Mutex<State>
 
   struct State: Sendable {
-    /// Values per bucket, not cumulated.
+    /// The non-cumulative count of each bucket.
     var counts: [UInt64]
     var sum = 0.0
   }
 
-  /// Seconds, from a tenth of a millisecond to about 13 minutes, doubling.
+  /// Exponential bounds in seconds, doubling from a tenth of a millisecond to about 13 seconds.
   public static let secondsBounds = (0..<18).map { 0.0001 * Double(1 << $0) }
 
   init(bounds: [Double]) {
@@ -63,7 +63,7 @@ public final class Histogram: Sendable {
     }
   }
 
-  /// A duration in seconds.
+  /// Records a duration, in seconds.
   public func observe(_ duration: Duration) {
     observe(Double(duration.nanoseconds) / 1e9)
   }
@@ -71,9 +71,9 @@ public final class Histogram: Sendable {
   var snapshot: State { state.withLock { $0 } }
 }
 
-/// The metrics of one process, as text for Prometheus. Any thread may register and render.
+/// The metrics of one process, rendered in the Prometheus text format. Thread-safe.
 ///
-/// A name with the same labels is one metric, however often it is asked for.
+/// Registering the same name and labels again returns the existing metric.
 public final class MetricsRegistry: Sendable {
   public typealias Labels = KeyValuePairs<String, String>
 
@@ -81,7 +81,7 @@ public final class MetricsRegistry: Sendable {
     case counter(Counter)
     case gauge(Gauge)
     case histogram(Histogram)
-    /// Asked when rendered.
+    /// Evaluated at render time.
     case computedCounter(@Sendable () -> Double)
     case computedGauge(@Sendable () -> Double)
 
@@ -128,7 +128,7 @@ public final class MetricsRegistry: Sendable {
     return histogram
   }
 
-  /// A gauge whose value is asked for when rendered.
+  /// Registers a gauge whose value is computed at render time.
   public func computedGauge(
     _ name: String, help: String, labels: Labels = [:], _ value: @escaping @Sendable () -> Double
   ) {
@@ -141,7 +141,7 @@ public final class MetricsRegistry: Sendable {
     add(name, help, labels, .computedCounter(value))
   }
 
-  /// CPU, memory, descriptors and start of this process, under Prometheus' usual names.
+  /// Registers the standard Prometheus process metrics for CPU, memory, descriptors and start time.
   public func addProcessMetrics() {
     computedCounter(
       "process_cpu_seconds_total", help: "Total user and system CPU time spent in seconds."
@@ -162,7 +162,7 @@ public final class MetricsRegistry: Sendable {
     ) { start }
   }
 
-  /// Returns the metric of this name and these labels, which is `value` unless there was one.
+  /// Returns the existing metric with this name and these labels, or registers and returns `value`.
   @discardableResult
   private func add(_ name: String, _ help: String, _ labels: Labels, _ value: Value) -> Value {
     let text = labels.map { "\($0.key)=\"\(MetricsRegistry.escape($0.value))\"" }
@@ -177,7 +177,7 @@ public final class MetricsRegistry: Sendable {
     }
   }
 
-  /// Prometheus' text exposition format 0.0.4, families by name.
+  /// Renders the Prometheus text exposition format 0.0.4, with families sorted by name.
   public func render() -> String {
     let families = families.withLock { $0 }.sorted { $0.key < $1.key }
     var text = ""
@@ -215,7 +215,7 @@ public final class MetricsRegistry: Sendable {
     }
   }
 
-  /// As Go prints it: whole numbers without a fraction, `NaN`, `+Inf`.
+  /// Formats a number as Go does: integers without a fraction, `NaN`, `+Inf`.
   private static func number(_ value: Double) -> String {
     if value.isNaN { return "NaN" }
     if value.isInfinite { return value < 0 ? "-Inf" : "+Inf" }

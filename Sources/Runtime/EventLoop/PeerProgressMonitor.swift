@@ -1,18 +1,18 @@
 public import Base
 internal import Linux
 
-/// Tells a peer that reads slowly from one that does not read at all, or is gone.
+/// Distinguishes a slow peer from one that has stopped reading or is unreachable.
 ///
-/// What counts is that the peer's host confirms bytes, however few: a kernel holds megabytes for a
-/// slow reader, and then takes no more from us for many seconds.
+/// Any acknowledged byte counts as progress, because the kernel buffers megabytes for a slow reader
+/// and then accepts no writes for many seconds.
 public struct PeerProgressMonitor: Hashable, Sendable {
-  /// What a connection has sent, as `TCPConnection.progress` tells it.
+  /// The send progress of a connection, as returned by `TCPConnection.progress`.
   public struct Progress: Hashable, Sendable {
-    /// Bytes that the peer's host has confirmed, since the connection began.
+    /// The total bytes that the peer's host has acknowledged.
     public let acknowledgedCount: UInt64
-    /// Bytes on the line that the peer's host has not confirmed.
+    /// The bytes that were sent but not acknowledged.
     public let inFlightCount: Int
-    /// Bytes that wait in this host's kernel, since the peer or the line has no room.
+    /// The bytes queued in the local kernel because the peer's window or the network is full.
     public let unsentCount: Int
 
     public init(acknowledgedCount: UInt64, inFlightCount: Int, unsentCount: Int) {
@@ -31,27 +31,29 @@ public struct PeerProgressMonitor: Hashable, Sendable {
   }
 
   private var acknowledgedCount: UInt64
-  /// When the peer was last seen to take something.
+  /// The time of the peer's last progress.
   private var lastProgressAt: Instant
 
-  /// A host that lives confirms within a round trip, also that it has no room.
+  /// The timeout for in-flight bytes. A live host responds within a round trip, even if its window
+  /// is full.
   public static let ackTimeout = Duration.seconds(20)
-  /// For a reader whose host answers: its window opens in steps of up to a sixteenth of its buffer.
+  /// The timeout for a reader whose host responds. Its window opens in steps of up to a sixteenth
+  /// of its buffer.
   public static let readTimeout = Duration.seconds(60)
 
-  /// Begins to watch; nil: what was confirmed before counts as a first sign.
+  /// Starts monitoring. If `progress` is nil, previously acknowledged bytes count as progress at
+  /// the first check.
   public init(_ progress: Progress? = nil, at now: Instant) {
     acknowledgedCount = progress?.acknowledgedCount ?? 0
     lastProgressAt = now
   }
 
-  /// Whether the peer has taken something since the last look, or may still do so.
+  /// Returns whether the peer has made progress since the last check, or its timeout has not
+  /// expired yet.
   ///
-  /// - Parameters:
-  ///   - progress: how far the connection is.
-  ///   - now: the time of this look.
-  ///   - hostPatience: how long a host may leave bytes unconfirmed.
-  /// - Returns: false where nobody reads.
+  /// - Parameters: - progress: the current send progress. - now: the time of this check. -
+  ///   hostPatience: how long a host may leave bytes unacknowledged.
+  /// - Returns: false if the peer is stalled.
   public mutating func isPeerReading(
     _ progress: Progress, at now: Instant, ackTimeout: Duration = PeerProgressMonitor.ackTimeout
   ) -> Bool {
@@ -64,11 +66,11 @@ public struct PeerProgressMonitor: Hashable, Sendable {
     return now - lastProgressAt < (isHostSilent ? ackTimeout : Self.readTimeout)
   }
 
-  /// Whether the peer has given no sign for so long.
+  /// Whether the peer has been inactive for at least `duration`.
   public func isSilent(for duration: Duration, at now: Instant) -> Bool {
     now - lastProgressAt >= duration
   }
 
-  /// The peer gave another sign that it reads.
+  /// Records other evidence that the peer is reading.
   public mutating func recordActivity(at now: Instant) { lastProgressAt = now }
 }

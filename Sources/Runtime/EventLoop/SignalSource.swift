@@ -1,13 +1,14 @@
 public import Base
 public import Linux
 
-/// Signals as events of a loop. Make it before any thread starts, or that thread takes them.
+/// Delivers signals as events on a loop. Create it before starting any thread, or that thread will
+/// receive the signals.
 public final class SignalSource: EventSource {
   private let loop: EventLoop
   private let descriptor: SignalDescriptor
   private let handler: (Signal) -> Void
 
-  /// The loop holds the source from now on.
+  /// The loop retains the source.
   public init(
     _ signals: [Signal], loop: EventLoop, handler: @escaping (Signal) -> Void
   ) throws(Errno) {
@@ -30,14 +31,14 @@ public final class SignalSource: EventSource {
   }
 }
 
-/// Tells once that a process has ended; it need not be a child.
+/// Calls a handler once when a process exits. The process need not be a child.
 public final class ProcessWatcher: EventSource {
   private let loop: EventLoop
   private let descriptor: ProcessDescriptor
   private let handler: () -> Void
   private var isRegistered = false
 
-  /// Fails with `noProcess` where the pid is free. A child still has to be reaped.
+  /// Throws `noProcess` if the pid does not exist. The caller must still reap a child.
   public init(
     pid: Int32, loop: EventLoop, onExit handler: @escaping () -> Void
   ) throws(Errno) {
@@ -48,7 +49,8 @@ public final class ProcessWatcher: EventSource {
     isRegistered = true
   }
 
-  /// By handle, so never to a later process with the same pid.
+  /// Signals the process through its descriptor, so a later process with the same pid is never
+  /// affected.
   public func signal(_ signal: Signal) throws(Errno) {
     try descriptor.signal(signal)
   }
@@ -64,15 +66,15 @@ public final class ProcessWatcher: EventSource {
   }
 }
 
-/// Output of a child or input of a terminal: a readable descriptor on a loop.
+/// Reads a descriptor on a loop, such as a child's output or a terminal's input.
 public final class ReadSource: EventSource {
   private let loop: EventLoop
   private let descriptor: FileDescriptor
   private let handler: (Result<Bytes, Errno>) -> Void
   private var isRegistered = false
 
-  /// Takes over a descriptor that epoll knows (pipe, terminal, socket). `handler` gets what comes;
-  /// empty bytes are the end, after which, as after a failure, nothing more comes.
+  /// Takes ownership of a descriptor that epoll supports (pipe, terminal, socket). `handler`
+  /// receives the data. Empty bytes mean end of file; no calls follow that or a failure.
   public init(
     _ descriptor: consuming FileDescriptor, loop: EventLoop,
     handler: @escaping (Result<Bytes, Errno>) -> Void
@@ -92,7 +94,7 @@ public final class ReadSource: EventSource {
 
   public func ready(_ readiness: Epoll.Readiness) { _ = read() }
 
-  /// Reads what a full pipe can hold, without waiting for the loop.
+  /// Reads up to the capacity of a pipe, without waiting for the loop.
   public func readAvailable() {
     for _ in 0..<5 where isRegistered { guard read() else { return } }
   }

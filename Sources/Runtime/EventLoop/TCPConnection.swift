@@ -1,34 +1,35 @@
 public import Base
 public import Linux
 
-/// Why a connection is no more.
+/// The reason why a connection was closed.
 public enum TCPCloseReason: Hashable, Sendable {
-  /// `close` or `abort` on this side.
+  /// `close` or `abort` was called on this side.
   case local
-  /// The peer ended the stream after this side had.
+  /// The peer ended its stream after this side did.
   case peer
-  /// The kernel reports it: refused, reset, timed out, unreachable.
+  /// The kernel reported an error, such as refused, reset, timed out or unreachable.
   case failed(Errno)
-  /// No connection within the time allowed.
+  /// The connection was not established within the timeout.
   case connectTimedOut
 }
 
-/// What a connection tells its user, on the loop's thread.
+/// Receives the events of a connection, on the loop's thread.
 public protocol TCPConnectionDelegate: AnyObject {
-  /// An outgoing connection stands. Not called for accepted ones.
+  /// An outgoing connection was established. Not called for accepted connections.
   func connected(_ connection: TCPConnection)
   func received(_ bytes: Bytes, on connection: TCPConnection)
-  /// The peer sends no more; this side may still write.
+  /// The peer ended its output. This side may still write.
   func peerClosed(_ connection: TCPConnection)
-  /// Unsent output crossed the high mark, or fell to the low mark after that.
+  /// Unsent output exceeded the high watermark, or fell back to the low watermark.
   func congestionChanged(_ connection: TCPConnection)
-  /// Once, as the last call, and never from within a call of the user's.
+  /// Called once, last, and never from within a call to the connection.
   func closed(_ connection: TCPConnection, because reason: TCPCloseReason)
 }
 
-/// A TCP connection on a loop. Output is gathered and written once per turn, at the turn's end.
+/// A TCP connection on a loop. Output is batched and written at the end of each loop iteration.
 ///
-/// The loop holds the connection, and it holds its delegate, until `closed` was delivered.
+/// The loop retains the connection, and the connection retains its delegate, until `closed` is
+/// delivered.
 public final class TCPConnection: EventSource {
   private let loop: EventLoop
   private let socket: Socket
@@ -40,22 +41,22 @@ public final class TCPConnection: EventSource {
   private var hasPeerClosed = false
   private var shutdownState = ShutdownState.notRequested
   private var timer: LoopTimer?
-  /// Bytes that the kernel has taken, since the connection began.
+  /// The total bytes that the kernel has accepted.
   private var sentCount: UInt64 = 0
-  /// Of a connection that is being closed.
+  /// Monitors the peer's progress while the connection is closing.
   private var closeMonitor: PeerProgressMonitor?
   private var deliveredAt: Instant?
   private var delegate: (any TCPConnectionDelegate)?
 
   public let peerAddress: SocketAddress
-  /// Unsent output is above the high mark and has not fallen to the low mark yet.
+  /// Whether unsent output exceeded the high watermark and has not fallen to the low watermark yet.
   public private(set) var isCongested = false
   public let watermarks: Watermarks
-  /// When the peer ends or breaks the connection, input that the kernel still holds is delivered
-  /// before `closed`, even while reading is paused: a peer's last words are not lost.
+  /// Whether input buffered in the kernel is delivered before `closed` when the peer closes or
+  /// resets the connection, even while reading is paused.
   public var drainsInputOnClose = false
 
-  /// Bounds of unsent output, in bytes.
+  /// The thresholds for unsent output, in bytes.
   public struct Watermarks: Hashable, Sendable {
     public var low: Int
     public var high: Int
@@ -72,10 +73,11 @@ public final class TCPConnection: EventSource {
   private enum State {
     case connecting
     case open
-    /// `close` was called: what is unsent goes out first.
+    /// `close` was called, and the remaining output is being sent.
     case flushing
-    /// The stream's end is sent; what comes in is read and dropped until the peer's end, for unread
-    /// input would turn our close into a reset that overtakes the output (RFC 9112 section 9.6).
+    /// The write side is shut down. Input is read and discarded until the peer closes, because
+    /// unread input would turn the close into a reset that can discard the output (RFC 9112 section
+    /// 9.6).
     case lingering
     case closed
   }
@@ -85,17 +87,17 @@ public final class TCPConnection: EventSource {
   }
 
   private enum Bounds {
-    /// Reads in one turn: a fast sender leaves the others their share.
+    /// The maximum reads per loop iteration, so that a fast sender cannot starve others.
     static let readsPerIteration = 4
-    /// How long a peer that has everything, and says nothing, may take to end its side.
+    /// How long to wait for a silent peer to close after it has received all output.
     static let linger = Duration.seconds(1)
-    /// How long one that still sends is listened to, though nobody wants it.
+    /// How long to keep discarding input from a peer that is still sending.
     static let lingerMax = Duration.seconds(60)
-    /// How often a connection that is being closed is looked after.
+    /// How often a closing connection is checked.
     static let closeCheckInterval = Duration.seconds(1)
   }
 
-  /// Takes over an accepted socket.
+  /// Takes ownership of an accepted socket.
   public init(
     _ socket: consuming Socket, peer: SocketAddress, loop: EventLoop,
     delegate: any TCPConnectionDelegate, watermarks: Watermarks = .standard
@@ -110,7 +112,7 @@ public final class TCPConnection: EventSource {
     try loop.register(self.socket.rawValue, interest, self)
   }
 
-  /// Begins to connect; `connected` or `closed` tells the outcome.
+  /// Starts connecting. The result is reported through `connected` or `closed`.
   public convenience init(
     to address: SocketAddress, timeout: Duration, loop: EventLoop,
     delegate: any TCPConnectionDelegate, watermarks: Watermarks = .standard
@@ -120,7 +122,7 @@ public final class TCPConnection: EventSource {
       delegate: delegate, watermarks: watermarks)
   }
 
-  /// Takes a socket whose connection is in progress.
+  /// Takes ownership of a socket that is still connecting.
   public init(
     connecting socket: consuming Socket, to address: SocketAddress, timeout: Duration,
     loop: EventLoop, delegate: any TCPConnectionDelegate, watermarks: Watermarks = .standard
@@ -143,10 +145,10 @@ public final class TCPConnection: EventSource {
     }
   }
 
-  /// Bytes written but not yet taken by the kernel.
+  /// The bytes written but not yet accepted by the kernel.
   public var unsentCount: Int { output.count }
 
-  /// How far the peer's host has taken the output; asks the kernel.
+  /// Queries the kernel for how much output the peer's host has acknowledged.
   public func progress() throws(Errno) -> PeerProgressMonitor.Progress {
     PeerProgressMonitor.Progress(acceptedByKernel: sentCount, try socket.outputQueue())
   }
@@ -162,9 +164,10 @@ public final class TCPConnection: EventSource {
 
   // MARK: - Writing
 
-  /// Appends to the output, which leaves at the end of this turn. Ignored once closing began.
+  /// Appends to the output, which is sent at the end of this loop iteration. Ignored once closing
+  /// has started.
   ///
-  /// Long bytes are not copied: their storage lives until the kernel has taken them.
+  /// Large inputs are not copied; their storage is retained until the kernel has accepted them.
   public func write(_ bytes: Bytes) {
     loop.preconditionOnLoop()
     guard acceptsOutput, !bytes.isEmpty else { return }
@@ -172,7 +175,8 @@ public final class TCPConnection: EventSource {
     outputGrew()
   }
 
-  /// As `write(_: Bytes)`; empties `buffer`, whose storage is taken over where nothing waits.
+  /// Like `write(_: Bytes)`, but empties `buffer` and takes over its storage if no output is
+  /// pending.
   public func write(_ buffer: inout ByteBuffer) {
     loop.preconditionOnLoop()
     guard acceptsOutput, !buffer.isEmpty else { return buffer.removeAll() }
@@ -180,8 +184,8 @@ public final class TCPConnection: EventSource {
     outputGrew()
   }
 
-  /// As `write(_: Bytes)`, but leaves at once, from where it lies, unless other output waits: for
-  /// who has gathered a turn's output by himself.
+  /// Like `write(_: Bytes)`, but sends immediately without copying unless other output is pending.
+  /// For callers that batch their own output.
   public func send(_ bytes: Bytes) {
     loop.preconditionOnLoop()
     guard case .open = state, acceptsOutput, output.isEmpty, !bytes.isEmpty else {
@@ -199,7 +203,7 @@ public final class TCPConnection: EventSource {
     }
   }
 
-  /// Sends the stream's end behind what is unsent, and goes on reading.
+  /// Shuts down the write side after the pending output. Reading continues.
   public func shutdownOutput() {
     loop.preconditionOnLoop()
     guard acceptsOutput else { return }
@@ -216,7 +220,7 @@ public final class TCPConnection: EventSource {
 
   private func outputGrew() {
     if !isCongested && unsentCount > watermarks.high { setCongested(true) }
-    // While the kernel's buffer is full, writability continues the output.
+    // While the kernel's buffer is full, the next writable event resumes the output.
     guard case .open = state, !interest.contains(.writable), !isFlushScheduled else { return }
     isFlushScheduled = true
     loop.atIterationEnd { [self] in
@@ -245,7 +249,7 @@ public final class TCPConnection: EventSource {
     if shutdownState == .requested, isOpen, unsentCount == 0 { sendEnd() }
   }
 
-  /// How many of these bytes the kernel has taken; nil while it takes none.
+  /// Returns how many bytes the kernel accepted, or nil if the write would block.
   private func sendSome(_ bytes: UnsafeRawBufferPointer) -> Result<Int?, Errno> {
     do throws(Errno) {
       // Safety: the kernel reads the borrowed bytes during the call.
@@ -262,7 +266,7 @@ public final class TCPConnection: EventSource {
 
   // MARK: - Reading
 
-  /// Reads no more until `resumeReading`: the kernel's buffer fills, then the peer's.
+  /// Stops reading until `resumeReading`, which applies backpressure to the peer.
   public func pauseReading() {
     loop.preconditionOnLoop()
     isReadingPaused = true
@@ -278,7 +282,7 @@ public final class TCPConnection: EventSource {
   private func updateReadInterest() {
     switch state {
     case .open: setInterest(.readable, !isReadingPaused && !hasPeerClosed)
-    // Drained without the user, so that the end is sent cleanly.
+    // Input is drained without the delegate, so that the connection closes cleanly.
     case .flushing, .lingering: setInterest(.readable, !hasPeerClosed)
     case .connecting, .closed: break
     }
@@ -307,7 +311,7 @@ public final class TCPConnection: EventSource {
     if interest.contains(.readable) && !readiness.isDisjoint(with: [.readable, .hungUp]) {
       read()
     } else if readiness.contains(.hungUp) {
-      // Both directions are gone, and nobody wants to read: epoll would report it for ever.
+      // Both directions are closed and nothing is reading, so epoll would report this forever.
       return end(shutdownState == .sent ? .peer : .failed(.connectionReset))
     }
     if readiness.contains(.writable) { flush() }
@@ -344,7 +348,7 @@ public final class TCPConnection: EventSource {
         let bytes = unsafe Bytes(Array(loop.readBuffer[..<count]))
         delegate?.received(bytes, on: self)
       } else {
-        // Who sends reads, too, as far as one can tell.
+        // Incoming data is treated as evidence that the peer is still reading.
         recordPeerActivity()
       }
       if unsafe count < loop.readBuffer.count { return }
@@ -363,8 +367,8 @@ public final class TCPConnection: EventSource {
 
   // MARK: - Closing
 
-  /// Sends what is unsent and the stream's end, then closes. A peer may take its time to read: it
-  /// is cut off where it takes nothing at all.
+  /// Sends the pending output, shuts down the write side and closes. A slow peer is tolerated; only
+  /// a stalled peer is disconnected.
   public func close() {
     loop.preconditionOnLoop()
     switch state {
@@ -379,7 +383,7 @@ public final class TCPConnection: EventSource {
     }
   }
 
-  /// Once a second from `close` to the end.
+  /// Checks once per second, from `close` until the connection is closed.
   private func scheduleCloseCheck() {
     timer = loop.schedule(after: Bounds.closeCheckInterval) { [self] in
       timer = nil
@@ -399,14 +403,14 @@ public final class TCPConnection: EventSource {
       return !isSilent && now - since < Bounds.lingerMax
     }
     deliveredAt = now
-    // Its host has just taken the last of it.
+    // The peer's host has just acknowledged the last bytes.
     closeMonitor?.recordActivity(at: now)
     return true
   }
 
   private func recordPeerActivity() { closeMonitor?.recordActivity(at: loop.now) }
 
-  /// Closes at once; what is unsent is lost.
+  /// Closes immediately and discards unsent output.
   public func abort() {
     loop.preconditionOnLoop()
     end(.local)
@@ -435,7 +439,7 @@ public final class TCPConnection: EventSource {
     timer = nil
     loop.deregister(socket.rawValue)
     output = UnsentOutput()
-    // The user may be in the middle of a call to this connection.
+    // Deferred, because the delegate may be in the middle of a call to this connection.
     loop.submitLocally { [self] in
       if shouldDrain { drainInput() }
       let last = delegate
@@ -451,7 +455,7 @@ public final class TCPConnection: EventSource {
         delegate?.received(unsafe Bytes(Array(loop.readBuffer[..<count])), on: self)
       }
     } catch {
-      // The kernel tells behind the last byte why the connection broke, which is known already.
+      // After the last byte, the kernel reports the connection error, which is already known.
     }
   }
 }

@@ -12,7 +12,7 @@ public final class TCPListener: EventSource {
   private var isRegistered = false
   private var pause: LoopTimer?
 
-  /// Where it listens, with the port that the kernel chose if 0 was asked for.
+  /// The listening address, with the port that the kernel chose if 0 was requested.
   public let address: SocketAddress
 
   public var priority = Priority.client
@@ -30,14 +30,14 @@ public final class TCPListener: EventSource {
   private enum Bounds {
     /// Descriptors reserved from clients: an eighth of the limit or this many, but at most half.
     static let reservedMin: UInt64 = 256
-    /// Connections taken in one turn: a flood leaves the others their share.
+    /// The maximum connections accepted per loop iteration, so that a flood cannot starve others.
     static let acceptsPerIteration = 64
-    /// How long nothing is accepted after descriptors or memory ran out.
+    /// How long accepting pauses after descriptors or memory ran out.
     static let pause = Duration.milliseconds(100)
   }
 
-  /// Listens at once; `accept` takes each connection over. The loop holds the listener until
-  /// `close`. `families` and `bindsFreely`: see `Socket.listen`.
+  /// Starts listening and passes each connection to `accept`. The loop retains the listener until
+  /// `close`. For `families` and `bindsFreely`, see `Socket.listen`.
   public convenience init(
     on address: SocketAddress, families: ListeningFamilies = .both, bindsFreely: Bool = false,
     loop: EventLoop, accept: @escaping (consuming Socket, SocketAddress) -> Void
@@ -46,8 +46,8 @@ public final class TCPListener: EventSource {
     try self.init(socket, at: address.host, loop: loop, accept: accept)
   }
 
-  /// Accepts from a socket that listens already. `host` is its address as it was asked for, since a
-  /// wildcard of one family stands for both.
+  /// Accepts from a socket that is already listening. `host` is the requested address, since a
+  /// wildcard of one family represents both.
   public init(
     _ socket: consuming Socket, at host: SocketHost, loop: EventLoop,
     accept: @escaping (consuming Socket, SocketAddress) -> Void
@@ -60,7 +60,7 @@ public final class TCPListener: EventSource {
     isRegistered = true
   }
 
-  /// Accepts no more; the port is free when the last reference goes.
+  /// Stops accepting. The port is freed when the last reference is released.
   public func close() {
     loop.preconditionOnLoop()
     if let pause { loop.cancel(pause) }
@@ -80,10 +80,10 @@ public final class TCPListener: EventSource {
         // The kernel assigns the lowest free number, so all lower ones are in use.
         if connection.rawValue < descriptorsMax { accept(connection, peer) } else { onRejection() }
       } catch .tooManyOpenFiles, .tooManyOpenFilesInSystem, .outOfMemory {
-        // Level-triggered, so without a pause the loop would spin on what it cannot take.
+        // Readiness is level-triggered, so without a pause the loop would spin.
         pauseAccepting()
       } catch {
-        // The connection ended before it was taken (accept(2)); others may wait behind it.
+        // The connection ended before it was accepted (accept(2)). Others may still be queued.
         continue
       }
     }

@@ -1,7 +1,7 @@
 public import Base
 public import Linux
 
-/// A UDP socket on a loop. The loop holds it until `close`.
+/// A UDP socket on a loop. The loop retains it until `close`.
 public final class UDPPort: EventSource {
   /// A datagram with its sender, or the reason why a connected socket's peer cannot be reached.
   public typealias ReceiveResult = Result<(bytes: Bytes, peer: SocketAddress), Errno>
@@ -10,7 +10,7 @@ public final class UDPPort: EventSource {
   private let socket: DatagramSocket
   private var receive: ((ReceiveResult) -> Void)?
 
-  /// A flood leaves the loop's other sources their share.
+  /// Limits the work per loop iteration, so that a flood cannot starve other sources.
   private static let datagramsPerIteration = 64
 
   public init(
@@ -22,12 +22,12 @@ public final class UDPPort: EventSource {
     try loop.register(self.socket.rawValue, .readable, self)
   }
 
-  /// Sends at once: nothing is queued.
+  /// Sends immediately, without queueing.
   public func send(_ bytes: Bytes, to peer: SocketAddress) throws(Errno) {
     try socket.send(bytes, to: peer)
   }
 
-  /// Receives no more; the port is free when the last reference goes.
+  /// Stops receiving. The port is freed when the last reference is released.
   public func close() {
     loop.preconditionOnLoop()
     if receive != nil { loop.deregister(socket.rawValue) }

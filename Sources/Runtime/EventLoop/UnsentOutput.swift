@@ -1,18 +1,19 @@
 internal import Base
 
-/// What a connection has to send, in order. Short writes are gathered; long ones stay where they
-/// lie, for others may be sent the same bytes.
+/// The unsent output of a connection. Small writes are coalesced. Large ones are not copied,
+/// because the same bytes may be sent to other connections.
 struct UnsentOutput {
-  /// Before `coalesced`.
+  /// The chunks to send before `coalesced`.
   private var chunks = Deque<Bytes>()
   private var coalesced = ByteBuffer()
-  /// Bytes at the front that the kernel has taken.
+  /// The bytes at the front that the kernel has already accepted.
   private var sentCount = 0
-  /// Bytes that the kernel has not taken.
+  /// The bytes that the kernel has not accepted yet.
   private(set) var count = 0
 
   private enum Bounds {
-    /// A burst's storage is not kept: connections are many, and mostly idle.
+    /// Larger buffers are released after a burst, because there are many connections and most are
+    /// idle.
     static let retainedBytes = 16 << 10
   }
 
@@ -25,7 +26,7 @@ struct UnsentOutput {
     chunks.append(bytes)
   }
 
-  /// Empties `buffer`, whose storage is taken over where nothing is gathered.
+  /// Empties `buffer`, taking over its storage if `coalesced` is empty.
   mutating func append(_ buffer: inout ByteBuffer) {
     count += buffer.count
     if coalesced.isEmpty {
@@ -39,14 +40,15 @@ struct UnsentOutput {
     }
   }
 
-  /// What is gathered becomes a piece, behind which another one may stand.
+  /// Turns the coalesced bytes into a chunk, so that another chunk can follow.
   private mutating func sealCoalesced() {
     if !coalesced.isEmpty { chunks.append(coalesced.take()) }
   }
 
-  /// Lends the next bytes that lie together.
+  /// Calls `body` with the next contiguous bytes.
   func withFirstChunk<Result>(_ body: (UnsafeRawBufferPointer) -> Result) -> Result {
-    // Safety: the borrowed bytes are lent during the call; `sentCount` is below their count.
+    // Safety: the bytes are borrowed only during the call, and `sentCount` is less than their
+    // count.
     if let chunk = chunks.first {
       return unsafe chunk.withUnsafeBytes {
         unsafe body(UnsafeRawBufferPointer(rebasing: $0[sentCount...]))
@@ -57,7 +59,7 @@ struct UnsentOutput {
     }
   }
 
-  /// The kernel has taken bytes of those that `withFirstChunk` lent.
+  /// Removes bytes that the kernel has accepted from those passed by `withFirstChunk`.
   mutating func consume(_ consume: Int) {
     sentCount += consume
     count -= consume
@@ -67,7 +69,7 @@ struct UnsentOutput {
     } else if sentCount == coalesced.count {
       coalesced.removeAll(keepingCapacity: coalesced.count <= Bounds.retainedBytes)
     } else {
-      // What comes next is not put behind bytes that are sent.
+      // Do not append new output to a partially sent buffer.
       return sealCoalesced()
     }
     sentCount = 0

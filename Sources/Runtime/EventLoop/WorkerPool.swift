@@ -2,16 +2,17 @@ internal import Base
 public import Linux
 internal import Synchronization
 
-/// A few threads for work that would hold up a loop: TLS handshakes, name look-ups, signatures, the
-/// first list of an API server. Started when first used, never ended: make one per process.
+/// A small thread pool for work that would block a loop: TLS handshakes, name lookups, signatures
+/// and an API server's initial list. Threads start on demand and never exit, so create one pool per
+/// process.
 public final class WorkerPool: @unchecked Sendable {
-  // Safety: `queue` is under its lock; `available` is safe on every thread.
+  // Safety: `queue` is protected by its lock, and `available` is thread-safe.
   private let queue = Mutex(Queue())
   private let available: EventDescriptor
   private let threadCountMax: Int
 
   private struct Queue: Sendable {
-    // Safety: a closure is `sending` on its way in and leaves to one thread, once.
+    // Safety: each closure is passed as `sending` and is removed once, by one thread.
     nonisolated(unsafe) var work = Deque<() -> Void>()
     var threadCount = 0
     var idleCount = 0
@@ -24,7 +25,7 @@ public final class WorkerPool: @unchecked Sendable {
     available = try EventDescriptor(blocking: true, semaphore: true)
   }
 
-  /// Runs `work` on some worker. Any thread.
+  /// Runs `work` on a worker. May be called from any thread.
   public func run(_ work: sending @escaping () -> Void) {
     // Safety: `work` was sent; nobody else holds it.
     nonisolated(unsafe) let sent = work
@@ -59,7 +60,7 @@ public final class WorkerPool: @unchecked Sendable {
         }
       }
     } catch {
-      // Those that run already share the work; without any it would never be done.
+      // The running threads share the work. Without any, it would never run.
       let remaining = queue.withLock { queue in
         queue.threadCount -= 1
         return queue.threadCount
@@ -69,7 +70,7 @@ public final class WorkerPool: @unchecked Sendable {
   }
 
   private func dequeueWork() -> (() -> Void)? {
-    // Safety: as at `Queue.work`.
+    // Safety: see `Queue.work`.
     nonisolated(unsafe) var next: (() -> Void)?
     queue.withLock { queue in
       queue.idleCount -= 1
@@ -80,7 +81,7 @@ public final class WorkerPool: @unchecked Sendable {
 }
 
 extension EventLoop {
-  /// Runs `work` on a worker and hands its result to `completion` on this loop.
+  /// Runs `work` on a worker and passes its result to `completion` on this loop.
   public func offload<Value>(
     to pool: WorkerPool, _ work: sending @escaping () -> sending Value,
     completion: @escaping (Value) -> Void
@@ -88,7 +89,7 @@ extension EventLoop {
     preconditionOnLoop()
     let completion = LoopBound(completion, on: self)
     pool.run { [self] in
-      // Safety: the result leaves the worker here, for the loop alone.
+      // Safety: the result is transferred from the worker to the loop and is not shared.
       nonisolated(unsafe) let value = work()
       submit { unsafe completion.value(value) }
     }

@@ -3,9 +3,9 @@ public import Cryptography
 public import EventLoop
 public import Linux
 
-/// Why a channel is no more.
+/// The reason why a channel was closed.
 public enum ChannelCloseReason: Error, Hashable, Sendable {
-  /// `close` or `abort` on this side.
+  /// `close` or `abort` was called on this side.
   case local
   /// Both sides ended the stream.
   case peer
@@ -16,30 +16,31 @@ public enum ChannelCloseReason: Error, Hashable, Sendable {
   case handshakeTimedOut
 }
 
-/// What a channel tells its user, on the loop's thread.
+/// Receives the events of a channel, on the loop's thread.
 public protocol ChannelDelegate: AnyObject {
-  /// Bytes may flow: connected, and with TLS the handshake is done and the peer is verified.
+  /// The channel is connected. With TLS, the handshake is complete and the peer is verified.
   func opened(_ channel: Channel)
   func received(_ bytes: Bytes, on channel: Channel)
-  /// The peer sends no more; this side may still write.
+  /// The peer ended its output. This side may still write.
   func peerClosed(_ channel: Channel)
   /// `isCongested` changed.
   func congestionChanged(_ channel: Channel)
-  /// Once, as the last call.
+  /// Called once, last.
   func closed(_ channel: Channel, because reason: ChannelCloseReason)
 }
 
-/// What channels of one kind share.
+/// The configuration of a channel.
 public struct ChannelSettings: Sendable {
-  /// Nil: plain TCP.
+  /// The TLS context, or nil for plain TCP.
   public var tls: TLSContext?
-  /// Runs TLS handshakes; nil runs them on the loop, a millisecond of CPU each.
+  /// The pool for TLS handshakes. If nil, they run on the loop, using about a millisecond of CPU
+  /// each.
   public var workers: WorkerPool?
   public var connectTimeout = Duration.seconds(5)
   public var handshakeTimeout = Duration.seconds(10)
   public var watermarks = TCPConnection.Watermarks.standard
-  /// Every peer counts as a member of these organizations alone, whatever its certificate says. The
-  /// authority of such a port can then give no other role. Nil believes the certificate.
+  /// Overrides the organizations in every peer's certificate, so that this port's CA cannot grant
+  /// any other role. If nil, the certificate's organizations are used.
   public var peerOrganizations: [String]?
   /// A peer's certificate must have one of these as its CN. Empty allows every name.
   public var allowedPeerNames: [String] = []
@@ -54,9 +55,9 @@ public struct ChannelSettings: Sendable {
 ///
 ///     connecting -> handshaking -> open -> closing -> closed
 ///
-/// Plaintext is gathered for a turn and encrypted at its end, so that records are large.
+/// Plaintext is batched and encrypted at the end of each loop iteration, so that records are large.
 ///
-/// Its delegate hears what happens; a subclass, which has none, hears it itself.
+/// Events go to the delegate. A subclass has no delegate and overrides the event methods instead.
 public class Channel {
   private let loop: EventLoop
   private let settings: ChannelSettings
@@ -66,10 +67,10 @@ public class Channel {
   private var state = State.connecting
   private var timer: LoopTimer?
   private var denyListTimer: LoopTimer?
-  /// Plaintext of this turn, where there is a session.
+  /// The plaintext written in this loop iteration, if TLS is used.
   private var plaintext = ByteBuffer()
   private var isEncryptScheduled = false
-  /// Ciphertext that came while a worker had the session.
+  /// Ciphertext that arrived while a worker was using the session.
   private var pendingCiphertext: [Bytes] = []
   private var isHandshakeRunning = false
   private var hasPeerClosed = false
@@ -78,7 +79,7 @@ public class Channel {
   public let peerAddress: SocketAddress
   /// Whether the peer has sent any byte. A TCP health check sends none.
   public private(set) var hasReceived = false
-  /// Each TLS record is delivered by itself, rather than all that one read has brought.
+  /// Whether each TLS record is delivered separately, instead of all data from one read.
   var deliversRecords = false
 
   private enum State {
@@ -86,13 +87,13 @@ public class Channel {
   }
 
   private enum Bounds {
-    /// Plaintext that is decrypted and delivered at once.
+    /// The maximum plaintext that is decrypted and delivered in one call.
     static let readBytes = 256 << 10
-    /// Plaintext that is encrypted without waiting for the end of the turn.
+    /// The amount of plaintext that is encrypted without waiting for the end of the loop iteration.
     static let plaintextBytes = 1 << 20
   }
 
-  /// Takes over an accepted socket.
+  /// Takes ownership of an accepted socket.
   public init(
     accepting socket: consuming Socket, peer: SocketAddress, loop: EventLoop,
     settings: ChannelSettings, delegate: (any ChannelDelegate)?
@@ -108,12 +109,12 @@ public class Channel {
     } catch {
       throw .system(error)
     }
-    // The user gets the channel from this call first, then `opened`.
+    // Deferred, so that the caller has the channel before `opened` is called.
     loop.submitLocally { [self] in transportOpened() }
   }
 
-  /// Begins to connect. `serverName` is the name or address that the server's certificate must
-  /// bear.
+  /// Starts connecting. `serverName` is the name or address that the server's certificate must
+  /// contain.
   public init(
     to address: SocketAddress, serverName: String, loop: EventLoop, settings: ChannelSettings,
     delegate: any ChannelDelegate
@@ -163,32 +164,32 @@ public class Channel {
     }
   }
 
-  // MARK: - Facts
+  // MARK: - State
 
   public var isOpen: Bool { state == .open }
   public var isSecure: Bool { session != nil }
   /// Whether the TCP connection is not established yet.
   var isConnecting: Bool { state == .connecting }
 
-  /// Who the peer is, by its verified certificate; nil on plain channels.
+  /// The identity from the peer's verified certificate, or nil without TLS.
   public var peer: CertificateIdentity? {
     guard state != .connecting, state != .handshaking, var peer = session?.peer else { return nil }
     if let organizations = settings.peerOrganizations { peer.organizations = organizations }
     return peer
   }
 
-  /// What ALPN chose.
+  /// The protocol negotiated with ALPN.
   public var negotiatedProtocol: String? {
     state == .connecting || state == .handshaking ? nil : session?.negotiatedProtocol
   }
 
-  /// Unsent output passed the high mark and did not fall to the low one yet.
+  /// Whether unsent output exceeded the high watermark and has not fallen to the low watermark yet.
   public var isCongested: Bool { connection?.isCongested ?? false }
 
-  /// Bytes that wait here for the kernel.
+  /// The bytes not yet accepted by the kernel.
   public var unsentCount: Int { plaintext.count + (connection?.unsentCount ?? 0) }
 
-  /// How far the peer's host has taken the output; nil where there is no connection to ask about.
+  /// The send progress, or nil if there is no connection.
   public var progress: PeerProgressMonitor.Progress? {
     try? connection?.progress()
   }
@@ -201,7 +202,8 @@ public class Channel {
 
   // MARK: - Writing
 
-  /// Leaves at the end of this turn; before `opened`, once that happened. Ignored when closing.
+  /// Queues bytes to send at the end of this loop iteration, or once the channel opens. Ignored
+  /// while closing.
   public func write(_ bytes: Bytes) {
     loop.preconditionOnLoop()
     guard acceptsOutput, !bytes.isEmpty else { return }
@@ -210,7 +212,7 @@ public class Channel {
       return
     }
     if state == .open, bytes.count >= Limits.sharedBytesMin {
-      // From where it lies, behind what was written before.
+      // Encrypt without copying, after the earlier output.
       encrypt()
       return encrypt(bytes)
     }
@@ -218,7 +220,7 @@ public class Channel {
     scheduleEncryption()
   }
 
-  /// As `write(_: Bytes)`, but leaves at once: for who has gathered a turn's output by himself.
+  /// Like `write(_: Bytes)`, but sends immediately. For callers that batch their own output.
   public func send(_ bytes: Bytes) {
     guard state == .open, !bytes.isEmpty else { return write(bytes) }
     guard session != nil else {
@@ -229,7 +231,7 @@ public class Channel {
     encrypt(bytes)
   }
 
-  /// As `write(_: Bytes)`; empties `buffer`.
+  /// Like `write(_: Bytes)`, but empties `buffer`.
   public func write(_ buffer: inout ByteBuffer) {
     loop.preconditionOnLoop()
     guard acceptsOutput, !buffer.isEmpty else { return buffer.removeAll() }
@@ -292,7 +294,7 @@ public class Channel {
     connection?.drainsInputOnClose = true
   }
 
-  /// Delivers no more until `resumeReading`; about one read may still come.
+  /// Stops reading until `resumeReading`. Data from about one more read may still be delivered.
   public func pauseReading() {
     connection?.pauseReading()
   }
@@ -311,7 +313,7 @@ public class Channel {
       } catch {
         return fail(error)
       }
-      // Reading can make output: an answer to a key update (RFC 8446 section 4.6.3).
+      // Reading can produce output, such as the response to a key update (RFC 8446 section 4.6.3).
       sendCiphertext()
       if !received.isEmpty { didReceive(received.take()) }
       if session.state == .closed { return handlePeerClosed() }
@@ -373,7 +375,7 @@ public class Channel {
 
   private func finishHandshakeStep(_ outcome: Result<Bool, TLSError>) {
     guard state == .handshaking else { return }
-    // Also an alert, which tells the peer what was wrong.
+    // Also sends the alert after a failure.
     sendCiphertext()
     switch outcome {
     case .failure(let error): fail(error)
@@ -423,7 +425,7 @@ public class Channel {
 
   // MARK: - Closing
 
-  /// Sends what is unsent and says goodbye, then closes.
+  /// Sends the pending output and, with TLS, close_notify, then closes.
   public func close() {
     loop.preconditionOnLoop()
     switch state {
@@ -454,7 +456,7 @@ public class Channel {
     }
   }
 
-  /// Closes at once; what is unsent is lost.
+  /// Closes immediately and discards unsent output.
   public func abort() {
     loop.preconditionOnLoop()
     end(.local)
@@ -465,7 +467,7 @@ public class Channel {
     failure = error
     cancelTimer()
     state = .closing
-    // The alert goes out first.
+    // Close gracefully, so that the alert is sent first.
     connection?.close()
   }
 
@@ -485,7 +487,7 @@ public class Channel {
     timer = nil
   }
 
-  // MARK: - What happens, as `ChannelDelegate` tells it
+  // MARK: - Events, forwarded to `ChannelDelegate`
 
   func didOpen() { delegate?.opened(self) }
   func didReceive(_ bytes: Bytes) { delegate?.received(bytes, on: self) }
@@ -499,7 +501,7 @@ public class Channel {
   }
 }
 
-/// Why a channel cannot even begin.
+/// An error in creating a channel.
 public enum ChannelError: Error, Hashable, Sendable {
   case system(Errno)
   case crypto(CryptoError)

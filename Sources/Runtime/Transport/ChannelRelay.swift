@@ -1,9 +1,9 @@
 public import Base
 
-/// Passes bytes between two channels, no faster than each one takes them. When either ends, the
-/// other is closed behind what it has been given.
+/// Relays bytes between two channels, with backpressure. When either closes, the other is closed
+/// after its pending output.
 ///
-/// It is the delegate of both, and both must open within one turn of their loop.
+/// It is the delegate of both channels, which must open in the same loop iteration.
 public final class ChannelRelay: ChannelDelegate {
   private var channels: [Channel] = []
   private let onEnd: () -> Void
@@ -11,7 +11,7 @@ public final class ChannelRelay: ChannelDelegate {
   /// A command may read its input long after its client has disconnected.
   private static let deliveryTimeout = Duration.seconds(3600)
 
-  /// `onEnd` runs when both channels are gone.
+  /// `onEnd` runs when both channels are closed.
   public init(onEnd: @escaping () -> Void) {
     self.onEnd = onEnd
   }
@@ -19,8 +19,8 @@ public final class ChannelRelay: ChannelDelegate {
   public func opened(_ channel: Channel) {
     precondition(channels.count < 2, "a relay has two ends")
     channels.append(channel)
-    // Kubernetes' Python client reads one message and then polls its socket: a second message in
-    // the same TLS record would lie unread. So records leave as they came.
+    // The Kubernetes Python client reads one message and then polls its socket, so a second message
+    // in the same TLS record would stay unread. Record boundaries are therefore preserved.
     channel.deliversRecords = true
     channel.deliverInputAfterReset()
   }

@@ -3,9 +3,9 @@ internal import Cryptography
 internal import EventLoop
 public import Linux
 
-/// A server to call.
+/// The address of a server.
 public struct Endpoint: Hashable, Sendable {
-  /// A name or an address, without brackets. With TLS, what the certificate must bear.
+  /// A name or an IP address, without brackets. With TLS, the certificate must contain it.
   public var host: String
   public var port: UInt16
   /// The Unix socket to connect to instead of `host` and `port`.
@@ -23,15 +23,15 @@ extension Endpoint: CustomStringConvertible {
   }
 }
 
-/// Why a server cannot be reached.
+/// An error in connecting to a server.
 public enum DialError: Error, Hashable, Sendable {
   case unresolved(ResolveError)
   case channel(ChannelError)
   /// The first address that failed, and why. A TLS error takes precedence over other failures.
   case closed(SocketAddress, ChannelCloseReason)
-  /// TLS stands, but the server does not speak the protocol that is needed.
+  /// The TLS handshake succeeded, but the server does not support the required protocol.
   case noCommonProtocol(SocketAddress)
-  /// This side gave up.
+  /// The attempt was cancelled locally.
   case cancelled
 }
 
@@ -54,8 +54,8 @@ final class Dialer {
   /// The Connection Attempt Delay that RFC 8305 §5 recommends.
   private static let attemptDelay = Duration.milliseconds(250)
 
-  /// Begins at once. `completion` gets an open channel whose events go to what `makeDelegate` gave.
-  /// `serverName` is what the certificate must bear where that is not the endpoint's host.
+  /// Starts connecting immediately. `completion` receives an open channel whose delegate comes from
+  /// `makeDelegate`. `serverName` overrides the endpoint's host for certificate verification.
   init(
     _ endpoint: Endpoint, serverName: String? = nil, loop: EventLoop, settings: ChannelSettings,
     makeDelegate: @escaping () -> any ChannelDelegate,
@@ -80,7 +80,7 @@ final class Dialer {
     }
     let isLiteral = endpoint.host == "localhost" || SocketHost(endpoint.host) != nil
     guard let workers = settings.workers, !isLiteral else {
-      // From the loop, so that the caller has the dialer before it hears of it.
+      // Deferred, so that the caller has the dialer before any callback.
       return loop.submitLocally { [self] in resolved(Dialer.lookUp(endpoint)) }
     }
     let target = endpoint
@@ -177,7 +177,8 @@ final class Dialer {
   }
 }
 
-/// One address: tells the dialer the outcome, and hands on what follows an open channel.
+/// A connection attempt to one address. Reports the result to the dialer, then forwards the
+/// channel's events.
 private final class DialAttempt: ChannelDelegate {
   var channel: Channel?
   var target: (any ChannelDelegate)?

@@ -1,6 +1,6 @@
 public import Base
 
-/// Limits how often a warning is logged that remote clients can cause.
+/// Rate-limits a warning that remote clients can trigger.
 public struct WarningLimiter: Sendable {
   private var periodStart: Instant?
   private var logged = 0

@@ -3,17 +3,17 @@ internal import EventLoop
 public import HTTP
 internal import Linux
 
-/// Why a call gave no answer.
+/// The reason why a gRPC call failed.
 public enum GRPCCallError: Error, Hashable, Sendable {
-  /// The server's word.
+  /// The server returned an error status.
   case status(GRPCStatus)
-  /// Nothing of the call left this process.
+  /// The call was never sent.
   case unreachable(DialError)
-  /// The server promises that it did not look at the call (RFC 9113 section 8.7).
+  /// The server guarantees that it did not process the call (RFC 9113 section 8.7).
   case notProcessed
-  /// The connection or the stream ended with the call under way: it may have been served.
+  /// The connection or stream ended during the call. The server may have processed it.
   case lost(ChannelLoss)
-  /// The call's own time is up. Sent: it may have been served.
+  /// The deadline expired. If the call was sent, the server may have processed it.
   case deadlineExceeded(wasSent: Bool)
   case cancelled
 
@@ -22,31 +22,31 @@ public enum GRPCCallError: Error, Hashable, Sendable {
     switch self {
     case .status, .lost: true
     case .deadlineExceeded(let wasSent): wasSent
-    // Cancelled by the caller, who knows what it sent.
+    // The caller cancelled the call and knows what it sent.
     case .cancelled: true
     case .unreachable, .notProcessed: false
     }
   }
 }
 
-/// How a call under way was lost.
+/// The reason why a call in progress was interrupted.
 public enum ChannelLoss: Hashable, Sendable {
   case closed(ChannelCloseReason)
   case reset(HTTP2ErrorCode)
-  /// The server's bytes are no HTTP/2.
+  /// The server sent invalid HTTP/2 data.
   case protocolError
-  /// The server did not answer a ping.
+  /// The server did not respond to a ping.
   case pingTimeout
 }
 
-/// What happens on a call, in order; nothing follows `.ended`.
+/// An event of a gRPC call. No event follows `.ended`.
 public enum GRPCCallEvent: Sendable {
-  /// The server's headers came: the stream stands.
+  /// The server's response headers arrived.
   case opened
   case message(Bytes)
-  /// Unsent messages fell to the low mark.
+  /// Unsent messages fell to the low watermark.
   case writable
-  /// Nil: status OK.
+  /// The call has ended. A nil error means status OK.
   case ended(GRPCCallError?)
 }
 
@@ -55,7 +55,7 @@ public final class GRPCCall {
   let path: Bytes
   let metadata: HeaderFields
   private let handler: (GRPCCallEvent) -> Void
-  /// Nil before a stream is open and after the call's end.
+  /// The stream ID. Nil before the stream opens and after the call ends.
   var stream: UInt32?
   weak var connection: GRPCClientConnection?
   private(set) var isEnded = false
@@ -66,7 +66,7 @@ public final class GRPCCall {
   var deadline: Instant?
   private var timer: LoopTimer?
   private let loop: EventLoop
-  /// Sent before there was a stream.
+  /// Messages that were sent before the stream was opened.
   private var pendingMessages: [Bytes] = []
   private var isHalfClosed = false
 
@@ -98,7 +98,7 @@ public final class GRPCCall {
     }
   }
 
-  /// Sends no more; answers still come.
+  /// Ends the request stream. Responses can still arrive.
   public func halfClose() {
     loop.preconditionOnLoop()
     guard !isEnded, !isHalfClosed else { return }
@@ -108,13 +108,13 @@ public final class GRPCCall {
     connection.scheduleFlush()
   }
 
-  /// Gives the call up; `.ended(.cancelled)` follows at once.
+  /// Cancels the call. `.ended(.cancelled)` is delivered immediately.
   public func cancel() {
     loop.preconditionOnLoop()
     end(.cancelled, resetting: true)
   }
 
-  /// Whether unsent messages passed the high mark: `.writable` follows.
+  /// Whether unsent messages exceeded the high watermark. If so, `.writable` will follow.
   public var isCongested: Bool {
     guard let stream, let connection else { return false }
     return connection.http2.isCongested(stream: stream)
@@ -134,7 +134,7 @@ public final class GRPCCall {
 
   // MARK: - From the connection
 
-  /// A stream is there: what waited goes out.
+  /// Starts the call on a new stream and sends the pending messages.
   func start(on connection: GRPCClientConnection, stream: UInt32) {
     self.connection = connection
     self.stream = stream

@@ -3,37 +3,40 @@ public import EventLoop
 public import HTTP
 internal import Linux
 
-/// How a client behaves.
+/// The configuration of a gRPC client.
 public struct GRPCClientSettings: Sendable {
-  /// TLS, workers and the time allowed to connect.
+  /// The TLS, worker and connect timeout settings.
   public var channel: ChannelSettings
-  /// A connection with calls that is silent so long is pinged. etcd's servers take one per 5 s.
+  /// The idle time after which a connection with active calls is pinged. etcd servers allow one
+  /// ping per 5 s.
   public var keepAliveInterval = Duration.seconds(10)
-  /// How long a ping may stay without any sign of life.
+  /// How long to wait for any activity after a ping.
   public var keepAliveTimeout = Duration.seconds(5)
-  /// Largest message taken from a server.
+  /// The largest message accepted from a server.
   public var messageBytesMax = Int(Int32.max)
   public var http2 = HTTP2Limits()
 
   public init(channel: ChannelSettings = ChannelSettings()) {
     self.channel = channel
     self.channel.connectTimeout = .seconds(2)
-    // What we ask for may be large: a range of many megabytes.
+    // Responses can be large, such as a range of many megabytes.
     http2.streamWindow = 4 << 20
     http2.connectionWindow = 16 << 20
   }
 }
 
-/// Calls one gRPC server over one connection, which is made when first needed and again after a
-/// loss.
+/// A client for one gRPC server. Its single connection is established on demand, and again after a
+/// failure.
 ///
-/// Calls wait while it connects. When that fails, all that wait fail; nothing is retried here.
+/// Calls wait while it connects. If connecting fails, all waiting calls fail; the client does not
+/// retry them.
 public final class GRPCClient {
   public let endpoint: Endpoint
   let loop: EventLoop
   let settings: GRPCClientSettings
   private var state = State.idle
-  /// Calls without a stream: the connection is not up, or the server allows no more streams.
+  /// Calls that wait for a stream, because there is no connection or the server's stream limit is
+  /// reached.
   private var waiting = Deque<GRPCCall>()
 
   private enum State {
@@ -54,14 +57,12 @@ public final class GRPCClient {
     return false
   }
 
-  /// Begins a call. `handler` runs on the loop and never within this call.
+  /// Starts a call. `handler` runs on the loop, never synchronously from this method.
   ///
-  /// - Parameters:
-  ///   - path: `/package.Service/Method`.
-  ///   - metadata: further header fields, names in lower case.
-  ///   - timeout: from now, connecting included; the server is told what is left.
-  ///   - handler: gets every event of the call.
-  /// - Returns: the call, to send on.
+  /// - Parameters: - path: `/package.Service/Method`. - metadata: additional header fields, with
+  ///   lowercase names. - timeout: the time from now, including connecting; the remainder is sent
+  ///   to the server. - handler: receives every event of the call.
+  /// - Returns: the call, for sending messages.
   public func start(
     _ path: Bytes, metadata: HeaderFields = HeaderFields(), timeout: Duration?,
     handler: @escaping (GRPCCallEvent) -> Void
@@ -71,12 +72,12 @@ public final class GRPCClient {
       path: path, metadata: metadata, timeout: timeout,
       messageBytesMax: settings.messageBytesMax, loop: loop, handler: handler)
     waiting.append(call)
-    // The caller has the call, and may have sent on it, before anything happens.
+    // Deferred, so that the caller has the call, and can send on it, before it starts.
     loop.atIterationEnd { [self] in startWaitingCalls() }
     return call
   }
 
-  /// A call with one request and one answer. `completion` runs once, on the loop.
+  /// Performs a call with one request and one response. `completion` runs once, on the loop.
   @discardableResult
   public func unary(
     _ path: Bytes, _ request: Bytes, metadata: HeaderFields = HeaderFields(), timeout: Duration?,
@@ -149,7 +150,8 @@ public final class GRPCClient {
       }
       switch outcome {
       case .success(let channel):
-        // Plain text has no ALPN; a server that is no HTTP/2 then shows by its bytes.
+        // Plaintext connections have no ALPN. A server without HTTP/2 is detected from its
+        // response.
         if channel.isSecure && channel.negotiatedProtocol != "h2" {
           channel.close()
           return dialFailed(.noCommonProtocol(channel.peerAddress))
@@ -167,25 +169,25 @@ public final class GRPCClient {
   }
 
   private func failWaiting(_ error: GRPCCallError) {
-    // Those that a handler starts now get a connection of their own.
+    // Calls that a handler starts now use a new connection.
     var failed = Deque<GRPCCall>()
     swap(&failed, &waiting)
     while let call = failed.popFirst() { call.end(error) }
   }
 
-  /// A server took the connection, and it ended before the server had said a word.
+  /// Fails the waiting calls after a connection ended before the server sent any data.
   func handshakeFailed(on connection: GRPCClientConnection, _ error: DialError) {
     guard case .connected(let current) = state, current === connection else { return }
     state = .idle
     failWaiting(.unreachable(error))
   }
 
-  /// The server has said its first word, or a stream has ended.
+  /// Called when the server has sent its first data, or a stream has ended.
   func streamsBecameAvailable(_ connection: GRPCClientConnection) {
     startWaitingCalls()
   }
 
-  /// The connection takes no further calls.
+  /// Stops using a connection for new calls.
   func detach(_ connection: GRPCClientConnection) {
     guard case .connected(let current) = state, current === connection else { return }
     state = .idle

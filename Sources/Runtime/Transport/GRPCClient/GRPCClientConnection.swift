@@ -14,7 +14,7 @@ final class GRPCClientConnection: ChannelDelegate {
   var http2: HTTP2Connection
   private var calls: [UInt32: GRPCCall] = [:]
   private var events: [HTTP2Event] = []
-  /// Those that are being handled; both lists keep their storage.
+  /// The events being handled. Both arrays retain their capacity.
   private var currentEvents: [HTTP2Event] = []
   /// Encoded header sections by path.
   private var sharedBlocks: [Bytes: Bytes] = [:]
@@ -26,19 +26,19 @@ final class GRPCClientConnection: ChannelDelegate {
   private var lastReceived: Instant
   private var lastReplenished: Instant
   private var pingedAt: Instant?
-  /// What the server's host had taken by then.
+  /// The bytes that the server's host had acknowledged at `pingedAt`.
   private var acknowledgedAtPing: UInt64 = 0
   private var keepAlive: RepeatingTimer?
-  /// Ends the wait for the server's first word. A process that stands still has its connections
-  /// taken by its host, and calls on them would be lost instead of asked elsewhere.
+  /// Limits the wait for the server's first bytes. The kernel still accepts connections for a
+  /// frozen process, and calls on them would be lost instead of retried elsewhere.
   private var firstByteTimer: LoopTimer?
   private var hasReceivedData = false
 
-  /// Made once: a literal allocates at each use.
+  /// Allocated once, because a literal allocates on each use.
   private static let statusOK: Bytes = "200"
 
   private enum Bounds {
-    /// A service has fewer methods; a caller that makes up paths gets no memory for them.
+    /// More than any service has methods. Limits memory if a caller uses arbitrary paths.
     static let sharedBlocks = 64
   }
 
@@ -53,7 +53,7 @@ final class GRPCClientConnection: ChannelDelegate {
     lastReplenished = client.loop.now
   }
 
-  /// The encoded header section of a call; what calls of one path share is encoded once.
+  /// Returns the encoded headers of a call. The part that depends only on the path is cached.
   func headers(for call: GRPCCall, timeout: Duration?) -> Bytes {
     let shared = sharedHeaders(call.path)
     guard timeout != nil || !call.metadata.isEmpty else { return shared }
@@ -64,7 +64,8 @@ final class GRPCClientConnection: ChannelDelegate {
     return block.take()
   }
 
-  /// A second and more in milliseconds, rounded up: calls that have just begun then tell the same.
+  /// Encodes `grpc-timeout`. Values of a second or more are rounded up to milliseconds, so that
+  /// consecutive calls can reuse the header.
   private func timeoutHeader(_ timeout: Duration) -> Bytes {
     var nanoseconds = UInt64(clamping: timeout.nanoseconds)
     if nanoseconds >= 1_000_000_000 {
@@ -85,12 +86,13 @@ final class GRPCClientConnection: ChannelDelegate {
     return block
   }
 
-  /// False while the server has not said a word, or allows no further stream.
+  /// Starts a call. Returns false until the server has sent data, or while it allows no more
+  /// streams.
   func start(_ call: GRPCCall) -> Bool {
     guard hasReceivedData, !isClosing, channel != nil, let stream = http2.openStream() else {
       return false
     }
-    // Silence counts from the last sign of life that was due.
+    // Measure idle time only from when a response is expected.
     if calls.isEmpty { lastReceived = loop.now }
     calls[stream] = call
     call.start(on: self, stream: stream)
@@ -101,7 +103,7 @@ final class GRPCClientConnection: ChannelDelegate {
   func removeCall(_ stream: UInt32, resetting: Bool) {
     guard calls.removeValue(forKey: stream) != nil else { return }
     if resetting {
-      // Says nothing of a stream that has ended on both sides.
+      // Sends nothing if the stream has already ended on both sides.
       http2.reset(stream: stream, .cancel)
       if http2.hasOutput { scheduleFlush() }
     }
@@ -147,7 +149,7 @@ final class GRPCClientConnection: ChannelDelegate {
     }
     http2.receive(bytes, into: &events)
     handleEvents()
-    // An answer mostly leaves nothing to say.
+    // A response usually produces no output.
     if http2.hasOutput || http2.isDrained { scheduleFlush() }
   }
 
@@ -160,8 +162,8 @@ final class GRPCClientConnection: ChannelDelegate {
   }
 
   func closed(_ channel: Channel, because reason: ChannelCloseReason) {
-    // Not dialled again for those who wait: who takes a connection and ends it, such as a server
-    // that wants a certificate, would do so for ever.
+    // Do not redial for the waiting calls. A server that accepts and then closes connections, for
+    // example because it requires a certificate, would cause an endless loop.
     if !hasReceivedData { client?.handshakeFailed(on: self, .closed(channel.peerAddress, reason)) }
     finish(loss ?? .closed(reason))
   }
@@ -174,7 +176,7 @@ final class GRPCClientConnection: ChannelDelegate {
     if let firstByteTimer { loop.cancel(firstByteTimer) }
     firstByteTimer = nil
     client?.detach(self)
-    // In the order in which they began.
+    // End the calls in the order in which they started.
     for (_, call) in calls.sorted(by: { $0.key < $1.key }) { call.end(.lost(loss)) }
     calls.removeAll()
   }
@@ -186,7 +188,7 @@ final class GRPCClientConnection: ChannelDelegate {
     }
     if let pinged = pingedAt {
       guard loop.now - pinged >= settings.keepAliveTimeout else { return }
-      // The ping lies behind a large request, which the server still takes.
+      // The ping is queued after a large request that the server is still receiving.
       if let acknowledged = channel?.progress?.acknowledgedCount, acknowledged > acknowledgedAtPing
       {
         acknowledgedAtPing = acknowledged
@@ -249,7 +251,7 @@ final class GRPCClientConnection: ChannelDelegate {
   }
 
   private func handleData(_ bytes: Bytes, _ call: GRPCCall) {
-    // An HTTP error page is no message.
+    // The body of an HTTP error response is not a gRPC message.
     guard call.httpStatus == Self.statusOK else { return }
     var messages: [Bytes] = []
     do {
@@ -261,7 +263,7 @@ final class GRPCClientConnection: ChannelDelegate {
   }
 
   private func end(_ call: GRPCCall, _ status: GRPCStatus) {
-    // The server's END_STREAM may come before ours: the stream then has to be given up.
+    // The server's END_STREAM may arrive before the client's, so the stream must be reset.
     guard status.code == GRPCStatus.ok.code else {
       return call.end(.status(status), resetting: true)
     }

@@ -75,7 +75,7 @@ public final class HTTPConnection {
     }
   }
 
-  /// Stops reading until `resume`. Bytes that were read in this turn are still delivered.
+  /// Stops reading until `resume`. Bytes that were read in this loop iteration are still delivered.
   public func pause() {
     isPaused = true
     channel?.pauseReading()
@@ -86,8 +86,8 @@ public final class HTTPConnection {
     channel?.resumeReading()
   }
 
-  /// Gives the connection to `delegate`, which receives `opened` within this call. It is for the
-  /// handler of a head with status 101, which then gets no further event.
+  /// Transfers the connection to `delegate`, which receives `opened` within this call. Call it from
+  /// the handler of a 101 response; that handler gets no further events.
   public func handOver(to delegate: any ChannelDelegate) {
     guard let channel else { preconditionFailure("a head comes over a connection") }
     self.channel = nil

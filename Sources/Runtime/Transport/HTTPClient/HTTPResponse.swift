@@ -8,7 +8,7 @@ public struct HTTPResponse: Hashable, Sendable {
   public let body: Bytes
 }
 
-/// Why a request got no response.
+/// The reason why a request received no complete response.
 public enum HTTPClientError: Error, Hashable, Sendable {
   case unreachable(DialError)
   /// Neither `http` nor `https`, or `https` without a TLS context.

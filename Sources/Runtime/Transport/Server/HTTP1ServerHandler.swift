@@ -4,26 +4,26 @@ internal import EventLoop
 internal import HTTP
 internal import Linux
 
-/// The HTTP/1.1 side of a server's connection: one request after the other, answered in order.
+/// The HTTP/1.1 handler of a server connection. It serves one request at a time, in order.
 ///
-///     reading -> answering -> reading | closing
+///     reading -> responding -> reading | closing
 final class HTTP1ServerHandler {
   private unowned let connection: ServerConnection
   private let limits: HTTPServerLimits
   private var parser: HTTP1Parser
-  /// Read behind the request that is being answered.
+  /// Events parsed after the request that is being served.
   private var pendingEvents = Deque<HTTP1Event>()
-  /// Of one read; empty between reads.
+  /// The events of one read; empty between reads.
   private var events: [HTTP1Event] = []
   private var state = State.reading
   private var nextStream: UInt32 = 1
   private var isDraining: Bool { !connection.keepsAlive }
   private var hasPeerClosed = false
-  /// Since when the head or body that is being read has been under way.
+  /// When the current head started to arrive, or the body last made progress.
   private var readingSince: Instant?
   private var idleSince: Instant
 
-  // Made once: a literal allocates at each use.
+  // Allocated once, because a literal allocates on each use.
   private static let head: Bytes = "HEAD"
   private static let host: Bytes = "host"
 
@@ -56,7 +56,7 @@ final class HTTP1ServerHandler {
     idleSince = connection.server.loop.now
   }
 
-  // MARK: - What comes in
+  // MARK: - Receiving
 
   func receive(_ bytes: Bytes) {
     if case .closing = state { return }
@@ -94,7 +94,7 @@ final class HTTP1ServerHandler {
       guard let event = pendingEvents.popFirst() else { break }
       handle(event)
     }
-    // A client that sends ahead waits until its turn has come.
+    // Stop reading pipelined requests until the current response is complete.
     if case .responding = state, !pendingEvents.isEmpty { connection.pauseReading() }
   }
 
@@ -104,7 +104,7 @@ final class HTTP1ServerHandler {
     connection.resumeReading()
   }
 
-  /// The connection has room again.
+  /// Called when the connection is no longer congested.
   func writable() {
     guard case .responding(let response) = state else { return }
     switch response.body {
@@ -124,7 +124,7 @@ final class HTTP1ServerHandler {
     switch event {
     case .request(let head):
       state = .body(head, ByteBuffer())
-      // A client that announces too much is spared the way.
+      // Reject an oversized body before the client sends it.
       if let length = head.contentLength, length > UInt64(bodyBytesMax) {
         return reject(.contentTooLarge, head)
       }
@@ -138,7 +138,7 @@ final class HTTP1ServerHandler {
       guard body.count + bytes.count <= bodyBytesMax else {
         return reject(.contentTooLarge, head)
       }
-      // A slow line is no reason to give up what still comes.
+      // Reset the timeout, so that a slow upload is not aborted while it makes progress.
       readingSince = connection.server.loop.now
       state = .reading
       body.write(bytes)
@@ -153,7 +153,8 @@ final class HTTP1ServerHandler {
     }
   }
 
-  /// A connection may outlive 2^31 requests: their numbers then begin again, one at a time.
+  /// Returns the next request number. It wraps around after 2^31 requests, which is safe because
+  /// only one is active.
   static func number(after stream: UInt32) -> UInt32 { stream &+ 2 }
 
   private func request(_ head: HTTP1RequestHead, _ body: Bytes) -> HTTPRequest? {
@@ -179,7 +180,7 @@ final class HTTP1ServerHandler {
     connection.server.delegate?.received(request, on: connection.id(stream))
   }
 
-  /// Answers a request that goes no further, and closes: the rest of it would be read for nothing.
+  /// Rejects a request and closes the connection, to avoid reading the rest of it.
   private func reject(_ status: StatusCode, _ head: HTTP1RequestHead) {
     let rejectedRequest = request(head, Bytes())
     fail(
@@ -187,7 +188,7 @@ final class HTTP1ServerHandler {
       head.method == Self.head)
   }
 
-  /// Answers what cannot be understood, and closes.
+  /// Sends an error response and closes the connection.
   private func fail(
     _ status: StatusCode, _ rejection: HTTPRejection? = nil, _ isHead: Bool = false
   ) {
@@ -209,7 +210,7 @@ final class HTTP1ServerHandler {
     state = .closing
   }
 
-  // MARK: - Time
+  // MARK: - Timeouts
 
   func sweep(_ now: Instant) {
     switch state {
@@ -230,7 +231,7 @@ final class HTTP1ServerHandler {
     }
   }
 
-  // MARK: - What goes out
+  // MARK: - Sending
 
   private func activeResponse(to stream: UInt32) -> ResponseState? {
     guard case .responding(let activeResponse) = state, activeResponse.stream == stream else {
@@ -280,8 +281,8 @@ final class HTTP1ServerHandler {
     if isLast { finish(keepAlive: response.keepAlive && response.isChunkable && !isDraining) }
   }
 
-  /// Sends the last words in HTTP. A client that has not waited for them is refused, as its bytes
-  /// have been read as a request.
+  /// Sends the 101 response. Rejects a client that has sent more data already, because those bytes
+  /// were parsed as a request.
   func switchProtocols(_ fields: HeaderFields, on stream: UInt32) -> Bool {
     guard activeResponse(to: stream) != nil else { return false }
     guard pendingEvents.isEmpty, parser.isBetweenMessages, !hasPeerClosed else {
@@ -295,7 +296,7 @@ final class HTTP1ServerHandler {
     return true
   }
 
-  /// An answer that cannot be completed: only the connection's end says so.
+  /// Aborts a response. In HTTP/1.1, this requires closing the connection.
   func reset(_ stream: UInt32) {
     guard activeResponse(to: stream) != nil else { return }
     state = .closing
@@ -310,10 +311,10 @@ final class HTTP1ServerHandler {
     state = .reading
     idleSince = connection.server.loop.now
     readingSince = pendingEvents.isEmpty ? nil : idleSince
-    // Work for the loop costs a turn: one without a further request does without it.
+    // Avoid an extra loop iteration if no further request is pending.
     guard !pendingEvents.isEmpty else { return resume() }
-    // The user is in a call to the server: the next request comes to it from the loop.
-    // By then the connection may be gone, and nothing else would hold it.
+    // The delegate is inside a call to the server, so deliver the next request from the loop.
+    // Capture the connection, because it may be closed and released by then.
     connection.server.loop.submitLocally { [self, connection] in
       guard !connection.isClosed else { return }
       advance()

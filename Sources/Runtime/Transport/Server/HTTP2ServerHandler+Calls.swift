@@ -2,9 +2,9 @@ internal import Base
 internal import EventLoop
 internal import HTTP
 
-/// The streams that are gRPC calls.
+/// Handling of the streams that are gRPC calls.
 extension HTTP2ServerHandler {
-  /// Opens or refuses a call. Returns false where the header section is that of a plain request.
+  /// Opens or rejects a call. Returns false if the headers are those of a plain request.
   func startCall(_ stream: UInt32, _ fields: HeaderFields, for delegate: Delegate) -> Bool {
     do throws(GRPCRequestError) {
       open(try calls.request(fields), on: stream, for: delegate)
@@ -31,7 +31,7 @@ extension HTTP2ServerHandler {
     }
   }
 
-  /// Hands on each message as soon as it is whole.
+  /// Delivers each message as soon as it is complete.
   func receiveMessages(
     _ bytes: Bytes, of call: OpenCalls.Call, on stream: UInt32, for delegate: Delegate
   ) {
@@ -39,7 +39,7 @@ extension HTTP2ServerHandler {
     do throws(GRPCStatus) {
       while let message = try calls.nextMessage(of: call, on: stream, from: &input) {
         delegate?.callReceived(message, on: id(stream), tag: call.tag)
-        // The user may have ended the call.
+        // The delegate may have ended the call.
         guard !input.isEmpty, calls.contains(stream) else { return }
       }
     } catch {
@@ -56,7 +56,7 @@ extension HTTP2ServerHandler {
     }
   }
 
-  /// Ends a call that the user did not end.
+  /// Ends a call with an error and notifies the delegate.
   private func failCall(_ stream: UInt32, _ status: GRPCStatus) {
     http2.sendStatus(stream: stream, status)
     close(stream)
@@ -69,7 +69,7 @@ extension HTTP2ServerHandler {
     if !call.isHalfClosed { http2.reset(stream: stream, .cancel) }
   }
 
-  // MARK: - Answers
+  // MARK: - Responses
 
   func sendUnaryResponse(_ message: Bytes, on stream: UInt32) {
     guard calls.remove(stream) != nil else { return }

@@ -1,11 +1,11 @@
 internal import Base
 internal import HTTP
 
-/// The streams that are plain requests.
+/// Handling of the streams that are plain HTTP requests.
 extension HTTP2ServerHandler {
   enum PlainRequest {
     case receiving(head: HeaderFields, body: ByteBuffer)
-    /// The user has the whole request, and answers it.
+    /// The delegate has the complete request and is responding.
     case responding(isHead: Bool)
   }
 
@@ -24,7 +24,7 @@ extension HTTP2ServerHandler {
       return reject(stream, .contentTooLarge, content)
     }
     bufferedRequestBytes += bytes.count
-    // Taken out, so that the body is not copied.
+    // Replace the entry first, so that the body is not copied.
     requests[at: position] = .responding(isHead: false)
     body.write(bytes)
     requests[at: position] = .receiving(head: head, body: body)
@@ -49,7 +49,7 @@ extension HTTP2ServerHandler {
     return request
   }
 
-  /// Nil where the target is none.
+  /// Returns nil if the target is invalid.
   private func makeRequest(_ head: HeaderFields, _ body: Bytes) -> HTTPRequest? {
     let method = head[FieldName.method] ?? Bytes()
     guard let target = HTTPRequestTarget(head[FieldName.path] ?? Bytes(), method: method) else {
@@ -63,9 +63,9 @@ extension HTTP2ServerHandler {
       fields: fields, body: body, peer: peer)
   }
 
-  // MARK: - Answers
+  // MARK: - Responses
 
-  /// Turns a request away in the server's own name, and drops the rest of it.
+  /// Rejects a request with a server-generated response, and discards the rest of it.
   func reject(_ stream: UInt32, _ status: StatusCode, _ rejection: HTTPRejection?) {
     let content = rejection ?? HTTPRejection(status)
     var fields: HeaderFields = [":status": Bytes(String(status.rawValue))]
@@ -82,7 +82,7 @@ extension HTTP2ServerHandler {
     var all: HeaderFields = [":status": Bytes(String(status.rawValue))]
     for field in fields { all.append(field) }
     if !status.forbidsBody { all.append("content-length", Bytes(String(body.count))) }
-    // The answer to HEAD has no body, but names the length of GET's (RFC 9110 section 9.3.2).
+    // The response to HEAD has no body, but has the content length of GET (RFC 9110 section 9.3.2).
     let isEmpty = body.isEmpty || isHead
     http2.sendHeaders(stream: stream, all, endStream: isEmpty)
     if !isEmpty { http2.sendData(stream: stream, body, endStream: true) }

@@ -3,28 +3,27 @@ internal import EventLoop
 internal import HTTP
 internal import Linux
 
-/// The HTTP/2 side of a server's connection: streams become gRPC calls or plain requests.
+/// The HTTP/2 handler of a server connection. Each stream is a gRPC call or a plain request.
 ///
-/// A stream that is in neither table was turned away or is over, and what still comes on it is
-/// dropped.
+/// A stream that is in neither table was rejected or has ended, and its remaining input is dropped.
 final class HTTP2ServerHandler {
   unowned let connection: ServerConnection
-  /// The connection's number is kept here, since each use of an unowned reference is costly.
+  /// A copy of the connection's number, since each use of an unowned reference is costly.
   private let number: UInt64
   let peer: HTTPPeer
   let limits: HTTPServerLimits
   var http2: HTTP2Connection
   var calls: OpenCalls
   var requests = IntegerMap<UInt32, PlainRequest>()
-  /// Bytes kept of plain requests that are not whole yet.
+  /// The buffered bytes of incomplete plain requests.
   var bufferedRequestBytes = 0
   private var pingedAt: Instant?
-  /// Since the ping.
+  /// Monitors the client's progress since the ping.
   private var progressMonitor: PeerProgressMonitor?
   private var hasFailed = false
 
-  /// The server's user. It is handed down from where bytes come in, which spares each request
-  /// several weak loads.
+  /// The server's delegate. It is loaded once per read and passed down, which saves several weak
+  /// loads per request.
   typealias Delegate = (any HTTPServerDelegate)?
 
   init(connection: ServerConnection, peer: HTTPPeer, limits: HTTPServerLimits) {
@@ -42,7 +41,7 @@ final class HTTP2ServerHandler {
     HTTPStreamID(connection: number, stream: stream)
   }
 
-  // MARK: - What comes in
+  // MARK: - Receiving
 
   func receive(_ bytes: Bytes) {
     var input = bytes
@@ -69,7 +68,7 @@ final class HTTP2ServerHandler {
       if let call = calls.call(stream) { delegate?.callWritable(on: id(stream), tag: call.tag) }
       if case .responding = requests[stream] { delegate?.requestWritable(on: id(stream)) }
     case .pong: break
-    // A client that goes away closes when its streams have ended.
+    // A client that sends GOAWAY closes the connection when its streams have ended.
     case .goAway: break
     case .failed(let error):
       hasFailed = true
@@ -77,7 +76,7 @@ final class HTTP2ServerHandler {
       connection.server.logger.debug(
         "HTTP/2 connection failed",
         ["peer": connection.peerAddress.description, "reason": "\(error)"])
-      // What explains it is in the output; the flush closes behind it.
+      // The GOAWAY is in the output. The flush closes the connection after it.
       connection.scheduleFlush()
     }
   }
@@ -92,7 +91,7 @@ final class HTTP2ServerHandler {
       receiveBody(bytes, on: stream, for: delegate)
       if endStream { finishRequest(stream, for: delegate) }
     }
-    // Many streams with a part of a message each must not add up to all memory.
+    // Limit the total memory that partial messages on many streams can use.
     guard !endStream, calls.bufferedBytes + bufferedRequestBytes > limits.bufferedBytesMax,
       calls.contains(stream) || requests[stream] != nil
     else { return }
@@ -100,7 +99,7 @@ final class HTTP2ServerHandler {
     close(stream)
   }
 
-  /// The stream is gone without our doing.
+  /// Removes a stream that ended unexpectedly, and notifies the delegate.
   func close(_ stream: UInt32) {
     if let call = calls.remove(stream) { delegate?.callClosed(on: id(stream), tag: call.tag) }
     if case .responding = removeRequest(stream) { delegate?.requestClosed(on: id(stream)) }
@@ -111,7 +110,7 @@ final class HTTP2ServerHandler {
     for stream in (calls.streams + requests.keys).sorted() { close(stream) }
   }
 
-  // MARK: - Time
+  // MARK: - Timeouts
 
   func sweep(_ now: Instant) {
     http2.replenish()
@@ -129,14 +128,16 @@ final class HTTP2ServerHandler {
     }
   }
 
-  /// A slow reader comes to the ping behind all that was sent before.
+  /// Whether the client may still be reading. A slow reader reaches the ping only after all earlier
+  /// output.
   private func isReading(_ now: Instant, pinged: Instant) -> Bool {
     guard let progress = connection.progress else { return false }
     guard progress.inFlightCount == 0, progress.unsentCount == 0 else {
       return progressMonitor?.isPeerReading(progress, at: now, ackTimeout: limits.keepAliveTimeout)
         == true
     }
-    // Its host holds the rest, and does not tell how much of it was read: 8 KiB a second, say.
+    // The client's host has buffered the rest, and its read progress is not visible. Assume 8 KiB
+    // per second.
     let unread = Duration.seconds(connection.sentSinceReceived >> 13)
     return now - pinged < min(unread, Self.unreadTimeoutMax)
   }
@@ -147,9 +148,9 @@ final class HTTP2ServerHandler {
     http2.goAway(.noError)
   }
 
-  // MARK: - What goes out
+  // MARK: - Sending
 
-  /// Hands what may be sent to the channel; the rest follows when the channel has room.
+  /// Passes output to the channel until it is congested. The rest is sent when congestion ends.
   func flush() {
     var writable: [HTTP2Event] = []
     while !connection.isCongested, let output = http2.takeOutput(into: &writable) {

@@ -6,7 +6,7 @@ public import Linux
 
 /// A request's stream on one of the server's connections.
 public struct HTTPStreamID: Hashable, Sendable {
-  /// Unique while the process lives.
+  /// The connection ID, unique for the lifetime of the process.
   public let connection: UInt64
   /// HTTP/2's stream identifier; over HTTP/1.1 the requests of a connection are 1, 3, 5, ...
   public let stream: UInt32
@@ -17,12 +17,12 @@ public struct HTTPStreamID: Hashable, Sendable {
   }
 }
 
-/// Who sent a request.
+/// The client that sent a request.
 public struct HTTPPeer: Hashable, Sendable {
   public let address: SocketAddress
-  /// The address without the port, as logs spell it.
+  /// The address without the port, formatted for logs.
   public let host: String
-  /// From the client's verified certificate.
+  /// The identity from the client's verified certificate.
   public let identity: CertificateIdentity?
   public let isSecure: Bool
 
@@ -34,20 +34,19 @@ public struct HTTPPeer: Hashable, Sendable {
   }
 }
 
-/// A whole request that is no gRPC call.
+/// A complete HTTP request that is not a gRPC call.
 public struct HTTPRequest: Sendable {
-  /// `GET`, ...
   public let method: Bytes
-  /// `/path?query` as it came, without the scheme and the host that a client may write before it.
+  /// The raw `/path?query`, without any scheme and host.
   public let target: Bytes
-  /// The host that the client meant: in the target, `:authority`, or HTTP/1.1's `Host`.
+  /// The requested host, from the target, `:authority` or the HTTP/1.1 `Host` header.
   public let authority: Bytes
-  /// Without pseudo-header fields.
+  /// The header fields, without pseudo-header fields.
   public let fields: HeaderFields
   public let body: Bytes
   public let peer: HTTPPeer
 
-  /// The target before its query.
+  /// The target without its query.
   public var path: Bytes {
     for offset in 0..<target.count where target[offset] == UInt8(ascii: "?") {
       return target.prefix(offset)
@@ -55,15 +54,15 @@ public struct HTTPRequest: Sendable {
     return target
   }
 
-  /// `OPTIONS *`: the server answers it.
+  /// Whether this is `OPTIONS *`, which the server handles itself.
   var isServerWide: Bool { target.count == 1 && target[0] == UInt8(ascii: "*") }
 
-  /// What follows the `?`; empty without one.
+  /// The part after the `?`, or empty if there is none.
   public var query: Bytes { target.dropFirst(path.count + 1) }
 }
 
-/// What a client is told whose request the server itself turns away: the body is larger than
-/// `HTTPServerLimits.bodyBytesMax`, say.
+/// The response to a request that the server itself rejects, for example because the body exceeds
+/// `HTTPServerLimits.bodyBytesMax`.
 public struct HTTPRejection: Sendable {
   public var fields: HeaderFields
   public var body: Bytes
@@ -73,7 +72,7 @@ public struct HTTPRejection: Sendable {
     self.body = body
   }
 
-  /// The status in words.
+  /// Creates a plain-text response with the status code and reason.
   public init(_ status: StatusCode) {
     self.init(
       fields: ["content-type": "text/plain; charset=utf-8"],
@@ -81,51 +80,52 @@ public struct HTTPRejection: Sendable {
   }
 }
 
-/// Whether a gRPC call is taken.
+/// The decision to accept or reject a gRPC call.
 public enum CallAdmission: Sendable {
-  /// `tag` comes back with everything that happens on the call.
+  /// `tag` is passed back with every event of the call.
   case accept(tag: UInt32)
   case reject(GRPCStatus)
   /// Resets the stream with REFUSED_STREAM. Clients then retry even a write, at another server.
   case rejectUnprocessed
 }
 
-/// How far a client has taken an answer: of two looks at it, equal ones mean that it took nothing.
+/// A snapshot of a client's progress in reading a response. Two equal snapshots mean that it read
+/// nothing.
 public struct StreamProgress: Hashable, Sendable {
   let pendingBytes: Int
-  /// Of the connection, where that is what holds the stream back.
+  /// The bytes acknowledged on the connection if it is congested; otherwise 0.
   let acknowledgedCount: UInt64
 }
 
-/// What a server tells its user, on the loop's thread.
+/// Receives the events of a server, on the loop's thread.
 public protocol HTTPServerDelegate: AnyObject {
-  /// A gRPC call begins; its messages follow.
+  /// A gRPC call has started. Its messages follow.
   func callOpened(
     _ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer
   ) -> CallAdmission
-  /// A message of a call. `message` may share the storage of what was received with others: copy
-  /// what is kept for long.
+  /// A message of a call. `message` may share the read buffer with other data, so copy it before
+  /// storing it for long.
   func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32)
-  /// The client sends no more on this call; its answers are still wanted.
+  /// The client has finished sending on this call, but still expects responses.
   func callHalfClosed(on stream: HTTPStreamID, tag: UInt32)
-  /// The call is over before its status was sent: reset, past its deadline, or its connection is
-  /// gone. Nothing can be sent on it any more.
+  /// The call ended before its status was sent, because of a reset, its deadline or a closed
+  /// connection. Nothing more can be sent on it.
   func callClosed(on stream: HTTPStreamID, tag: UInt32)
-  /// The unsent output of a congested call fell to its low mark.
+  /// The unsent output of a congested call fell to its low watermark.
   func callWritable(on stream: HTTPStreamID, tag: UInt32)
-  /// A whole plain request; answer with `respond`, or with headers, data and an end.
+  /// A complete plain request. Respond with `respond`, or with `sendHead` and `sendBody`.
   func received(_ request: HTTPRequest, on stream: HTTPStreamID)
-  /// The words for a request that the server turns away with `status`; nothing else comes of it.
-  /// `request` has no body, and is nil where not even its head could be read.
+  /// Returns the response for a request that the server rejects with `status`. No other event
+  /// follows. `request` has no body, and is nil if its head could not be parsed.
   func rejection(_ status: StatusCode, of request: HTTPRequest?) -> HTTPRejection
-  /// A plain request's stream is gone before its response was complete.
+  /// A plain request's stream was closed before its response was complete.
   func requestClosed(on stream: HTTPStreamID)
-  /// The unsent output of a response that was congested fell to its low mark.
+  /// The unsent output of a congested response fell to its low watermark.
   func requestWritable(on stream: HTTPStreamID)
 }
 
 extension HTTPServerDelegate {
-  /// Who sends only whole responses need not know.
+  /// Delegates that send only complete responses do not need this event.
   public func requestWritable(on stream: HTTPStreamID) {}
 
   public func rejection(_ status: StatusCode, of request: HTTPRequest?) -> HTTPRejection {
@@ -133,27 +133,28 @@ extension HTTPServerDelegate {
   }
 }
 
-/// Bounds of a server. Times that nothing limits are left to `TCP` keep-alive and pings.
+/// The limits of a server. Waits without a timeout here rely on TCP keep-alive and pings.
 public struct HTTPServerLimits: Sendable {
   public var connectionsMax = 20_000
   public var priority = TCPListener.Priority.client
-  /// From the connection's start to the first request's head, the TLS handshake included. Over
-  /// HTTP/1.1 also for each following head once it has begun, and from one part of a body to the
-  /// next.
+  /// The timeout from the start of a connection to the first request's head, including the TLS
+  /// handshake. Over HTTP/1.1, it also applies to each later head once started, and between parts
+  /// of a body.
   public var headTimeout = Duration.seconds(10)
-  /// An HTTP/1.1 connection without a request is closed after this.
+  /// The time after which an idle HTTP/1.1 connection is closed.
   public var idleTimeout = Duration.seconds(120)
-  /// A silent HTTP/2 connection is pinged after this, as etcd's `--grpc-keepalive-interval`.
+  /// The idle time after which an HTTP/2 connection is pinged, like etcd's
+  /// `--grpc-keepalive-interval`.
   public var keepAliveInterval = Duration.seconds(7200)
-  /// How long a ping may stay without any sign of life: `--grpc-keepalive-timeout`.
+  /// How long to wait for any activity after a ping, like etcd's `--grpc-keepalive-timeout`.
   public var keepAliveTimeout = Duration.seconds(20)
-  /// Body of a plain request.
+  /// The maximum body size of a plain request.
   public var bodyBytesMax = 2 << 20
   /// Replaces `bodyBytesMax` for HTTP/1.1 clients, by the common name of their certificate.
   public var bodyBytesMaxByClient: [String: Int] = [:]
-  /// A gRPC message; etcd: `--max-request-bytes` + 512 KiB.
+  /// The maximum size of a gRPC message. etcd uses `--max-request-bytes` + 512 KiB.
   public var messageBytesMax = Limits.requestBytesMax + (512 << 10)
-  /// Messages and bodies of one connection that are not whole yet, together.
+  /// The maximum total size of incomplete messages and bodies on one connection.
   public var bufferedBytesMax = 64 << 20
   public var http2 = HTTP2Limits()
   public var http1 = HTTP1Limits()
@@ -161,12 +162,12 @@ public struct HTTPServerLimits: Sendable {
   public init() {}
 }
 
-/// What a server has seen, for metrics.
+/// The counters of an HTTP server.
 public struct HTTPServerMetrics: Hashable, Sendable {
   public var connectionsAccepted: UInt64 = 0
   public var connectionsRejected: UInt64 = 0
   public var handshakesFailed: UInt64 = 0
-  /// Connections that ended because their bytes broke the protocol.
+  /// The number of connections that ended because of a protocol violation.
   public var protocolErrors: UInt64 = 0
   public var bytesReceived: UInt64 = 0
   public var bytesSent: UInt64 = 0
@@ -174,8 +175,8 @@ public struct HTTPServerMetrics: Hashable, Sendable {
 
 /// Serves HTTP/2, HTTP/1.1 and gRPC on one loop, over TCP and TLS.
 ///
-/// TLS connections speak what ALPN chose; others what their first bytes say. Everything sent in a
-/// turn leaves by one write per connection at the turn's end.
+/// The protocol is chosen by ALPN, or else detected from the first bytes. Output is batched into
+/// one write per connection at the end of each loop iteration.
 public final class HTTPServer {
   let loop: EventLoop
   let limits: HTTPServerLimits
@@ -202,12 +203,12 @@ public final class HTTPServer {
   }
 
   private enum Bounds {
-    /// How often deadlines, idle connections and abuse budgets are looked after.
+    /// How often deadlines and idle connections are checked, and abuse budgets are refilled.
     static let sweepInterval = Duration.seconds(1)
   }
 
-  /// The server does not hold its delegate. `firstConnection` keeps identifiers of several servers
-  /// in one process apart.
+  /// The server does not retain its delegate. `firstConnection` keeps the connection IDs of several
+  /// servers in one process distinct.
   public init(
     loop: EventLoop, delegate: any HTTPServerDelegate, logger: Logger,
     limits: HTTPServerLimits = HTTPServerLimits(), firstConnection: UInt64 = 1
@@ -219,8 +220,8 @@ public final class HTTPServer {
     nextConnection = firstConnection
   }
 
-  /// Listens at a further address and tells where, with the port that the kernel chose. `families`:
-  /// see `Socket.listen`.
+  /// Listens on an additional address and returns it, with the port that the kernel chose. For
+  /// `families`, see `Socket.listen`.
   @discardableResult
   public func listen(
     on address: SocketAddress, families: ListeningFamilies = .both, settings: ChannelSettings
@@ -230,7 +231,7 @@ public final class HTTPServer {
       settings: settings)
   }
 
-  /// Serves a socket that listens already at `host`, and tells where.
+  /// Serves a socket that is already listening at `host`, and returns its address.
   @discardableResult
   public func accept(
     from socket: consuming Socket, at host: SocketHost, settings: ChannelSettings
@@ -243,7 +244,7 @@ public final class HTTPServer {
     listener.priority = limits.priority
     listener.onRejection = { [self] in recordDescriptorShortage() }
     listeners.append(listener)
-    // One timer for all connections: a timer each would cost more than it tells.
+    // One timer for all connections is cheaper than one per connection.
     if sweepTimer == nil {
       sweepTimer = loop.scheduleRepeating(every: Bounds.sweepInterval) { [self] in sweep() }
     }
@@ -252,27 +253,27 @@ public final class HTTPServer {
 
   public var connectionCount: Int { connections.count }
 
-  /// Accepts no more, and serves on. Each further answer over HTTP/1.1 ends its connection.
+  /// Stops accepting, but keeps serving existing connections. Each later HTTP/1.1 response closes
+  /// its connection.
   public func stopAccepting() {
     for listener in listeners { listener.close() }
     listeners.removeAll()
     for number in connections.keys { connections[number]?.stopKeepingAlive() }
   }
 
-  /// Tells whether `drain` would cut a client off that is about to ask: one that has just
-  /// connected, or one that was heard over HTTP/1.1 within `pause`. That protocol has no way to say
-  /// goodbye.
+  /// Returns whether `drain` could interrupt a client that is about to send a request: one that has
+  /// just connected, or was active over HTTP/1.1 within `pause`. HTTP/1.1 has no GOAWAY.
   public func expectsRequests(within pause: Duration) -> Bool {
     connections.keys.contains { connections[$0]?.expectsRequest(within: pause) == true }
   }
 
-  /// Accepts no more and lets open streams end: GOAWAY, and a close behind each connection's last.
+  /// Stops accepting, sends GOAWAY, and closes each connection after its last open stream ends.
   public func drain() {
     stopAccepting()
     for number in connections.keys.sorted() { connections[number]?.drain() }
   }
 
-  /// Closes everything; what is unsent of a connection goes out first.
+  /// Closes all listeners and connections, after sending their pending output.
   public func close() {
     isClosing = true
     for listener in listeners { listener.close() }
@@ -288,7 +289,7 @@ public final class HTTPServer {
     _ socket: consuming Socket, _ peer: SocketAddress, _ settings: ChannelSettings
   ) {
     guard connections.count < limits.connectionsMax, !isClosing else {
-      // The socket ends here.
+      // Dropping the socket closes it.
       metrics.connectionsRejected += 1
       return
     }
@@ -333,14 +334,14 @@ public final class HTTPServer {
     deadlines.insert(CallDeadline(instant: instant, stream: stream))
   }
 
-  // MARK: - gRPC answers
+  // MARK: - gRPC responses
 
-  /// A unary call's whole answer: headers, the message, status OK.
+  /// Sends the complete response of a unary call: the headers, the message and status OK.
   public func sendUnaryResponse(_ message: Bytes, on stream: HTTPStreamID) {
     connections[stream.connection]?.sendUnaryResponse(message, on: stream.stream)
   }
 
-  /// A message of a stream; headers go before the first.
+  /// Sends a message on a stream, preceded by the headers if they were not sent yet.
   public func sendMessage(_ message: Bytes, on stream: HTTPStreamID) {
     connections[stream.connection]?.sendMessage(message, on: stream.stream)
   }
@@ -355,7 +356,8 @@ public final class HTTPServer {
     connections[stream.connection]?.sendMessagePart(part, on: stream.stream)
   }
 
-  /// A stream's headers ahead of its first message: a client learns that the stream stands.
+  /// Sends a stream's headers before its first message, so that the client knows that the stream is
+  /// established.
   public func sendCallHeaders(on stream: HTTPStreamID) {
     connections[stream.connection]?.sendCallHeaders(on: stream.stream)
   }
@@ -365,18 +367,18 @@ public final class HTTPServer {
     connections[stream.connection]?.sendStatus(status, on: stream.stream)
   }
 
-  /// Whether the call's unsent output passed its high mark: `callWritable` follows. A call that is
-  /// gone is never congested.
+  /// Whether the call's unsent output exceeded its high watermark, so `callWritable` will follow.
+  /// False for a closed call.
   public func isCongested(_ stream: HTTPStreamID) -> Bool {
     connections[stream.connection]?.isCongested(stream.stream) ?? false
   }
 
-  /// Bytes of the call that wait to be sent.
+  /// Returns the number of unsent bytes of the call.
   public func pendingBytes(_ stream: HTTPStreamID) -> Int {
     connections[stream.connection]?.pendingBytes(stream.stream) ?? 0
   }
 
-  /// How far the client is with a congested answer; asks the kernel.
+  /// Returns the client's progress in reading a congested response. Queries the kernel.
   public func progress(of stream: HTTPStreamID) -> StreamProgress? {
     connections[stream.connection]?.progress(stream.stream)
   }
@@ -390,14 +392,14 @@ public final class HTTPServer {
     connections[stream.connection]?.releaseCredit(stream.stream)
   }
 
-  /// Ends a call or a request without an answer.
+  /// Ends a call or a request without a response.
   public func reset(_ stream: HTTPStreamID, _ code: HTTP2ErrorCode) {
     connections[stream.connection]?.reset(stream.stream, code)
   }
 
-  // MARK: - Plain answers
+  // MARK: - Plain responses
 
-  /// A whole response; `content-length` is added.
+  /// Sends a complete response and adds `content-length`.
   public func respond(
     _ status: StatusCode, _ fields: HeaderFields = HeaderFields(), body: Bytes = Bytes(),
     on stream: HTTPStreamID
@@ -405,9 +407,10 @@ public final class HTTPServer {
     connections[stream.connection]?.respond(status, fields, body, on: stream.stream)
   }
 
-  /// Answers a request of HTTP/1.1 with 101 and gives its connection to `delegate`, which hears
-  /// `opened` within this call (RFC 9110 §7.8). Returns false where the client is gone or has sent
-  /// ahead. Either way the request is over. `drain` and `close` end such connections at once.
+  /// Responds to an HTTP/1.1 request with 101 and transfers its connection to `delegate`, which
+  /// receives `opened` within this call (RFC 9110 §7.8). Returns false if the client has
+  /// disconnected or already sent more data. The request ends either way. `drain` and `close` end
+  /// upgraded connections immediately.
   public func switchProtocols(
     _ fields: HeaderFields, on stream: HTTPStreamID, to delegate: any ChannelDelegate
   ) -> Bool {
@@ -421,7 +424,7 @@ public final class HTTPServer {
     connections[stream.connection]?.cancelOnEOF(stream.stream)
   }
 
-  /// The head of a response whose body follows by `sendBody`.
+  /// Sends the head of a response whose body follows through `sendBody`.
   public func sendHead(_ status: StatusCode, _ fields: HeaderFields, on stream: HTTPStreamID) {
     connections[stream.connection]?.sendHead(status, fields, on: stream.stream)
   }

@@ -32,7 +32,7 @@ public final class HealthPort {
     }
   }
 
-  /// Where it listens, with the port that the kernel chose if 0 was asked for.
+  /// The listening address, with the port that the kernel chose if 0 was requested.
   public var address: SocketAddress { port.address }
 
   public func close() { port.close() }

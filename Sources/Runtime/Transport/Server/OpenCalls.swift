@@ -1,11 +1,11 @@
 internal import Base
 internal import HTTP
 
-/// The gRPC calls that are open on one connection of a server, and their unfinished messages.
+/// The open gRPC calls of one server connection, and their incomplete messages.
 struct OpenCalls {
-  /// A call holds no reference, so that a look at it costs no retain.
+  /// The state of a call. It holds no references, so reading it costs no retain.
   struct Call {
-    /// The server's user knows the call by this number.
+    /// The delegate's identifier for the call.
     let tag: UInt32
     let usesGzip: Bool
     let hasDeadline: Bool
@@ -14,11 +14,11 @@ struct OpenCalls {
 
   private let messageBytesMax: Int
   private var calls = IntegerMap<UInt32, Call>()
-  /// Only a call that stands within a message has a reader here.
+  /// The readers of the calls that have an incomplete message.
   private var readers = IntegerMap<UInt32, GRPCMessageReader>()
-  /// The bytes that those readers keep.
+  /// The total bytes buffered in `readers`.
   private(set) var bufferedBytes = 0
-  /// A client repeats its header section call after call, and it is read once.
+  /// The last parsed request. Clients repeat the same headers on each call.
   private var lastRequest: GRPCRequest?
 
   init(messageBytesMax: Int) {
@@ -27,11 +27,11 @@ struct OpenCalls {
 
   var streams: [UInt32] { calls.keys }
 
-  // These are mutating only because a class then lends the table, and does not copy it.
+  // These are mutating only so that the owning class borrows the table instead of copying it.
   mutating func call(_ stream: UInt32) -> Call? { calls[stream] }
   mutating func contains(_ stream: UInt32) -> Bool { calls.index(forKey: stream) != nil }
 
-  /// Reads a header section as that of a call.
+  /// Parses the headers of a call.
   mutating func request(_ fields: HeaderFields) throws(GRPCRequestError) -> GRPCRequest {
     if let lastRequest, lastRequest.fields == fields { return lastRequest }
     let request = try GRPCRequest(fields)
@@ -43,8 +43,8 @@ struct OpenCalls {
     calls[stream] = call
   }
 
-  /// Returns the call's next message that is whole with `input`, and takes its bytes off the front.
-  /// Nil means that all of the input is taken.
+  /// Consumes bytes from the front of `input` and returns the call's next complete message, or nil
+  /// when all input is consumed.
   mutating func nextMessage(
     of call: Call, on stream: UInt32, from input: inout Bytes
   ) throws(GRPCStatus) -> Bytes? {
@@ -58,8 +58,8 @@ struct OpenCalls {
     return message
   }
 
-  /// Notes that the client sends no more. Returns the call, or nil where it is over, and throws
-  /// where the client stopped within a message.
+  /// Records that the client has finished sending. Returns the call, or nil if it has ended. Throws
+  /// if a message is incomplete.
   mutating func halfClose(_ stream: UInt32) throws(GRPCStatus) -> Call? {
     guard let position = calls.index(forKey: stream) else { return nil }
     guard removeReader(stream) == nil else {

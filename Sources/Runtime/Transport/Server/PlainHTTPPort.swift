@@ -3,11 +3,11 @@ public import EventLoop
 public import HTTP
 public import Linux
 
-/// A port of plain HTTP at which each request gets a short page at once.
+/// A plain HTTP server that responds to each request immediately with a short page.
 public final class PlainHTTPPort {
   private let pages: PageResponder
   private let server: HTTPServer
-  /// Where it listens, with the port that the kernel chose if 0 was asked for.
+  /// The listening address, with the port that the kernel chose if 0 was requested.
   public let address: SocketAddress
 
   public struct Page {
@@ -52,10 +52,10 @@ private final class PageResponder: HTTPServerDelegate {
   }
 
   func requestClosed(on stream: HTTPStreamID) {
-    // Answers are whole: nothing is kept for a request.
+    // Responses are sent immediately, so there is no state to release.
   }
 
-  // MARK: - No calls
+  // MARK: - gRPC is not served
 
   func callOpened(
     _ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer

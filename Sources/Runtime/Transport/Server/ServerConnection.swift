@@ -4,8 +4,7 @@ internal import EventLoop
 internal import HTTP
 internal import Linux
 
-/// One accepted connection: a channel that finds out what is spoken on it, and hands what comes to
-/// that protocol's half.
+/// An accepted connection. It detects the protocol and passes input to that protocol's handler.
 ///
 ///     opening -> sniffing -> http1 [-> switched] | http2 -> closed
 final class ServerConnection: Channel {
@@ -14,13 +13,13 @@ final class ServerConnection: Channel {
   private(set) var client: HTTPPeer?
   private var state = State.opening
   private var isFlushScheduled = false
-  /// Another request over HTTP/1.1 may follow the next answer.
+  /// Whether another HTTP/1.1 request may follow the next response.
   private(set) var keepsAlive = true
   private var openedAt: Instant
   /// When the handshake ended.
   private var establishedAt: Instant
   private(set) var lastReceived: Instant
-  /// Bytes that were sent since then.
+  /// The bytes sent since `lastReceived`.
   private(set) var sentSinceReceived = 0
 
   private enum State {
@@ -29,7 +28,7 @@ final class ServerConnection: Channel {
     case sniffing(Bytes)
     case http1(HTTP1ServerHandler)
     case http2(HTTP2ServerHandler)
-    /// HTTP has made way for another protocol, which the delegate speaks.
+    /// The connection was upgraded to another protocol, which the delegate implements.
     case switched(any ChannelDelegate)
     case closed
   }
@@ -46,7 +45,7 @@ final class ServerConnection: Channel {
     try super.init(
       accepting: socket, peer: address, loop: server.loop, settings: settings, delegate: nil)
     do {
-      // A client whose host is gone is noticed within a minute; its watches end then.
+      // Detects a failed client host within a minute, which ends its watches.
       try setKeepAlive(idleSeconds: 30, intervalSeconds: 10, probes: 3)
     } catch {
       abort()
@@ -54,7 +53,6 @@ final class ServerConnection: Channel {
     }
   }
 
-  /// Nothing comes in or goes out any more.
   var isClosed: Bool {
     if case .closed = state { return true }
     return false
@@ -117,7 +115,7 @@ final class ServerConnection: Channel {
     case .opening, .sniffing, .closed: sendAndClose()
     case .switched(let delegate): delegate.peerClosed(self)
     case .http1(let handler): handler.receiveEnd()
-    // Nothing on an HTTP/2 connection outlives its client's end.
+    // All HTTP/2 streams end when the client closes its side.
     case .http2: sendAndClose()
     }
   }
@@ -125,7 +123,7 @@ final class ServerConnection: Channel {
   override func congestionDidChange() {
     if case .switched(let delegate) = state { return delegate.congestionChanged(self) }
     if isCongested {
-      // Who does not read what he asked for does not get to ask for more.
+      // Apply backpressure: read no more requests until the client reads its responses.
       pauseReading()
     } else {
       scheduleFlush()
@@ -136,7 +134,7 @@ final class ServerConnection: Channel {
   }
 
   override func didClose(because reason: ChannelCloseReason) {
-    // A client that does not believe us may just be gone, or have sent an alert before.
+    // A client that does not trust the server may simply disconnect, or send an alert first.
     if case .opening = state, isSecure, reason != .local, hasReceived {
       server.metrics.handshakesFailed += 1
       if let message = server.handshakeWarnings.admit("TLS handshake failed", at: server.loop.now) {
@@ -170,7 +168,7 @@ final class ServerConnection: Channel {
     }
   }
 
-  /// A call's deadline has passed.
+  /// Ends a call whose deadline has passed.
   func expire(_ stream: UInt32) {
     guard case .http2(let handler) = state else { return }
     handler.expire(stream)
@@ -200,13 +198,13 @@ final class ServerConnection: Channel {
     }
   }
 
-  /// Sends what is there and closes.
+  /// Sends the pending output and closes.
   func sendAndClose() {
     flush()
     close()
   }
 
-  /// Sends a turn's output.
+  /// Sends the batched output of a loop iteration.
   override func send(_ bytes: Bytes) {
     recordSent(bytes.count)
     super.send(bytes)
@@ -236,7 +234,7 @@ final class ServerConnection: Channel {
     handler.flush()
   }
 
-  // MARK: - The user's sends
+  // MARK: - Sending responses
 
   func id(_ stream: UInt32) -> HTTPStreamID { HTTPStreamID(connection: number, stream: stream) }
 
