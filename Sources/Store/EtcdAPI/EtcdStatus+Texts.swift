@@ -1,4 +1,5 @@
-/// The errors of etcd 3.6 (api/v3rpc/rpctypes): clients compare the texts, so they are exact.
+/// The errors of etcd 3.6 (api/v3rpc/rpctypes). Clients compare the messages, so they must match
+/// exactly.
 extension EtcdStatus {
   // 1 Canceled
   public static let watchCanceled = EtcdStatus(code: 1, text: "etcdserver: watch canceled")
@@ -117,15 +118,15 @@ extension EtcdStatus {
   // 4 DeadlineExceeded
   public static let deadlineExceeded = EtcdStatus(code: 4, text: "context deadline exceeded")
 
-  // 12 Unimplemented: the server lacks a method; no etcd text, gRPC's own form.
-  /// `path` as in `/etcdserverpb.KV/Range`.
+  // 12 Unimplemented: the server lacks a method. etcd defines no message, so this uses gRPC's.
+  /// `path` has the form `/etcdserverpb.KV/Range`.
   public static func unimplemented(path: String) -> EtcdStatus {
     EtcdStatus(code: 12, text: "unknown method \(path)")
   }
 }
 
 extension EtcdStatus {
-  /// Keelson's own: the changes of an import do not follow what the store has.
+  /// Specific to Keelson: the changes of an import do not follow the store's last change.
   public static let importOutOfOrder = EtcdStatus(
     code: 9, text: "import: these changes do not follow the store's last one")
 }

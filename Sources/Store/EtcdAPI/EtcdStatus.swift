@@ -1,6 +1,6 @@
-/// How a call ended: a gRPC status code and etcd's text, which clients match.
+/// The result of a call: a gRPC status code and etcd's message, which clients match on.
 public struct EtcdStatus: Error, Hashable, Sendable {
-  /// grpc/status codes 0...16.
+  /// The gRPC status code, 0...16.
   public let code: UInt32
   public let text: String
 

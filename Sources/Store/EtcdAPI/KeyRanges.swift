@@ -1,12 +1,13 @@
 public import Base
 
-/// etcd's way to name ranges of keys: `key` up to but without `range_end`.
+/// Key ranges as etcd defines them: from `key` up to, but excluding, `range_end`.
 public enum KeyRanges {
-  /// As a range end: every key from `key` on.
+  /// The range end that includes every key from `key` on.
   public static let unbounded = Bytes([0])
 
-  /// The range end for all keys that start with `prefix`: its last byte below 0xFF raised by one.
-  /// Unbounded where there is none. The empty prefix goes with `key` = `unbounded` (etcd's "\0").
+  /// Returns the range end for all keys with `prefix`, by incrementing its last byte below 0xFF.
+  /// Returns `unbounded` if there is no such byte. For an empty prefix, use `unbounded` (etcd's
+  /// "\0") as `key` too.
   public static func end(ofPrefix prefix: Bytes) -> Bytes {
     var end = prefix.array
     while let last = end.popLast() {

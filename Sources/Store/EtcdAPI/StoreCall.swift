@@ -1,17 +1,16 @@
-/// What a pure component asks of the store and what it is told: the border between a component's
-/// value and the shell that holds the connections. `StoreClient` carries it out on real
-/// connections, the simulator on simulated ones.
+/// A store operation requested by a pure component. `StoreClient` performs it on real connections
+/// and the simulator on simulated ones. Results return as `StoreEvent`.
 ///
-///     StoreEffect --> shell --> store --> shell --> StoreEvent
+///     StoreEffect --> client --> store --> client --> StoreEvent
 public enum StoreEffect: Hashable, Sendable {
-  /// Answered exactly once by an `completed` event with the same number.
+  /// A unary call. It produces exactly one `completed` event with the same ID.
   case call(StoreCallID, StoreCall)
-  /// From `startRevision` on without gap or repetition, over lost connections too, until the watch
-  /// is cancelled or a delivery ends it.
+  /// Watches from `startRevision` without gaps or duplicates, across reconnections, until it is
+  /// cancelled or a delivery ends it.
   case watch(StoreWatchID, WatchCreateRequest)
   case cancelWatch(StoreWatchID)
-  /// Asks for a delivery without events, as soon as the watch has delivered everything up to the
-  /// store's present revision. Repeated by the shell when a connection was lost meanwhile.
+  /// Requests a delivery without events once the watch has caught up with the store's current
+  /// revision. The request is repeated after a lost connection.
   case requestProgress(StoreWatchID)
 }
 
@@ -20,7 +19,7 @@ public enum StoreEvent: Hashable, Sendable {
   case delivered(StoreWatchID, StoreDelivery)
 }
 
-/// Numbers a component's calls; never used twice within one life.
+/// Identifies a component's call. It is never reused within one process.
 public struct StoreCallID: Hashable, Comparable, Sendable {
   public let number: UInt64
 
@@ -33,7 +32,7 @@ public struct StoreCallID: Hashable, Comparable, Sendable {
   }
 }
 
-/// Numbers a component's watches; never used twice within one life.
+/// Identifies a component's watch. It is never reused within one process.
 public struct StoreWatchID: Hashable, Comparable, Sendable {
   public let number: UInt64
 
@@ -46,12 +45,12 @@ public struct StoreWatchID: Hashable, Comparable, Sendable {
   }
 }
 
-/// Behind a reference, as it is handed on some times on its way.
+/// A unary request to the store. It is indirect because it is passed along several times.
 public indirect enum StoreCall: Hashable, Sendable {
   case range(RangeRequest)
   case txn(TxnRequest)
   case leaseGrant(ttlSeconds: Int64)
-  /// One renewal.
+  /// A single lease renewal.
   case leaseKeepAlive(id: Int64)
   case leaseRevoke(id: Int64)
 }
@@ -60,21 +59,21 @@ public enum StoreResult: Hashable, Sendable {
   case range(RangeResponse)
   case txn(TxnResponse)
   case leaseGrant(LeaseGrantResponse)
-  /// Seconds that the lease now has; 0 or less where it does not exist.
+  /// The lease's new TTL in seconds; 0 or less if the lease does not exist.
   case leaseKeepAlive(ttlSeconds: Int64)
   case leaseRevoke
-  /// The store has certainly not done it, and says why.
+  /// The store rejected the call and did not apply it.
   case rejected(EtcdStatus)
-  /// Nobody knows whether the store has done it, or whether it still will.
+  /// The outcome is unknown. The store may have applied the call, or may still apply it.
   case unknown
 }
 
 public enum StoreDelivery: Hashable, Sendable {
-  /// Whole revisions, in order; no event of a later delivery has a revision up to this one. Without
-  /// events: nothing else happened up to `revision` (progress).
+  /// The events of complete revisions, in order. Later deliveries have only higher revisions.
+  /// Without events, it is a progress notification up to `revision`.
   case events(revision: Int64, [Event])
-  /// The end: the history from the watch's next revision on is gone.
+  /// The watch ended because its next revision was compacted.
   case compacted(oldest: Int64)
-  /// The end, for a reason that no other connection would cure, such as permission denied.
+  /// The watch ended with an error that reconnecting would not fix, such as permission denied.
   case ended(EtcdStatus)
 }

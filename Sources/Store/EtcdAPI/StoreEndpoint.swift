@@ -1,6 +1,6 @@
 import Base
 
-/// Why a text names no endpoint.
+/// An error in parsing a list of endpoints.
 public enum EndpointError: Error, Hashable, Sendable {
   case noEndpoints
   case badEndpoint(String, reason: String)
@@ -18,12 +18,12 @@ extension EndpointError: CustomStringConvertible {
 /// A member's client address: `host:port`, `http://host:port`, `https://host:port`, `unix://path`
 /// or `unixs://path`.
 public struct StoreEndpoint: Hashable, Sendable {
-  /// As it was written, without spaces around it: lists are often written with some.
+  /// The original text, without the surrounding spaces that lists often contain.
   public let text: String
-  /// A name or an address; IPv6 without brackets.
+  /// The host name or IP address. An IPv6 address has no brackets.
   public let host: String
   public let port: UInt16
-  /// Whether the text asks for TLS; nil where it has no scheme and the credentials decide.
+  /// Whether the scheme requires TLS. Nil without a scheme, in which case the credentials decide.
   public let isSecure: Bool?
   /// The path of a Unix socket. `host` is then the name that a certificate must have.
   public private(set) var socketPath: String?
@@ -73,7 +73,7 @@ public struct StoreEndpoint: Hashable, Sendable {
     self.port = port
   }
 
-  /// Parses a list; at least one.
+  /// Parses a non-empty list of endpoints.
   public static func list(_ texts: [String]) throws(EndpointError) -> [StoreEndpoint] {
     var endpoints: [StoreEndpoint] = []
     for text in texts { endpoints.append(try StoreEndpoint(text)) }

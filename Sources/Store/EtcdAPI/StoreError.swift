@@ -1,32 +1,32 @@
 public import Protobuf
 
-/// Why the store did not do what was asked.
+/// The reason why a store request failed.
 public enum StoreError: Error, Hashable, Sendable {
-  /// A member answered with this gRPC status; its text is etcd's.
+  /// A member returned this gRPC status, with etcd's message.
   case status(EtcdStatus)
-  /// No answer in the request's time. A write may have been applied or may still be.
+  /// There was no response within the timeout. A write may have been applied, or may still be.
   case timedOut(cause: ConnectionFailure?)
-  /// The connection broke while a write was under way: it may have been applied.
+  /// The connection broke during a write, which may have been applied.
   case outcomeUnknown(ConnectionFailure)
-  /// A watch began at, or fell behind, a revision whose history is gone; `oldest` is the first
-  /// revision that can still be watched from.
+  /// A watch started at, or fell behind to, a compacted revision. `oldest` is the first revision
+  /// that can still be watched.
   case compacted(oldest: Int64)
   /// The member ended the watch for this reason.
   case watchCanceled(reason: String)
   /// A renewal found the lease expired or revoked.
   case leaseExpired
-  /// The answer was no message of the kind asked for.
+  /// The response is not a valid message of the expected type.
   case malformedResponse(ProtobufError)
   case endpoint(EndpointError)
   /// A certificate or key file could not be used.
   case credentials(path: String, reason: String)
-  /// The task that waited was cancelled.
+  /// The waiting task was cancelled.
   case cancelled
 }
 
-/// Where a connection stood in the way: for people, not for decisions.
+/// A description of a connection failure. It is meant for display, not for control flow.
 public struct ConnectionFailure: Error, Hashable, Sendable {
-  /// As the user wrote it.
+  /// The endpoint as the user wrote it.
   public let endpoint: String
   public let reason: String
 
@@ -37,7 +37,7 @@ public struct ConnectionFailure: Error, Hashable, Sendable {
 }
 
 extension StoreError: CustomStringConvertible {
-  /// As etcdctl words it.
+  /// The message, worded as in etcdctl.
   public var description: String {
     switch self {
     case .status(let status): status.text

@@ -1,7 +1,7 @@
-/// What a watch delivers at once: never half a revision.
+/// One delivery of a watch. It never splits a revision.
 public struct WatchBatch: Hashable, Sendable {
   public let header: ResponseHeader
-  /// Empty: nothing else happened up to the header's revision (progress).
+  /// The events. If empty, this is a progress notification up to the header's revision.
   public let events: [Event]
 
   public init(_ response: WatchResponse) {
@@ -9,6 +9,6 @@ public struct WatchBatch: Hashable, Sendable {
     events = response.events
   }
 
-  /// Whether this is only a sign of progress.
+  /// Whether this is a progress notification without events.
   public var isProgress: Bool { events.isEmpty }
 }

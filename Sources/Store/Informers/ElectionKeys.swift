@@ -44,7 +44,8 @@ public struct ElectionKeys: Sendable {
     ]
   }
 
-  /// The failure branch of a fenced transaction. It tells lost leadership from a write conflict.
+  /// The failure branch of a fenced transaction. It distinguishes lost leadership from a write
+  /// conflict.
   public var readCandidates: RequestOp {
     var request = RangeRequest(prefix: prefix)
     request.keysOnly = true

@@ -1,39 +1,40 @@
 public import Base
 public import EtcdAPI
 
-/// Follows the keys of the store that start with a prefix: lists them as of one revision, and
-/// watches what happens from the next one on.
+/// Lists the store's keys with a prefix at one revision, then watches them from the next revision.
 ///
-///     beginListing --> listing --last page--> follow --> following --compacted--> listing
-///                         ^                                  |
-///                         +----------- pausing <--refused----+
+///     startListing --> listing --last page--> startWatch --> watching --compacted--> listing
+///                         ^                                     |
+///                         +----------- backingOff <--rejected---+
 ///
-/// Whatever the store says about them goes to `handle`, whose answer says what to do next; so does
-/// `dueAction` when time has passed. What follows from the keys holds up to `revision`.
+/// Pass each store response to `handle`, and call `dueAction` when time has passed. Both return the
+/// next action. The reported state is current up to `revision`.
 ///
-/// One that is to tell of the past follows without a list: `startReplay`.
+/// To replay history, `startReplay` starts a watch without a list.
 public struct Informer: Sendable {
   public enum Action: Equatable, Sendable {
-    /// Ask for these keys, and hand in the answer. A request of no revision begins a list: the
-    /// pages of an earlier one are void.
+    /// Send this request and pass its result to `handle`. A request without a revision starts a new
+    /// list, which invalidates earlier pages.
     case list(RangeRequest)
-    /// What was kept of a whole list, in the order of the keys. Begin the watch of `startWatch`.
+    /// The list is complete; these are the retained keys, in order. Start the watch with
+    /// `startWatch`.
     case listed([KeyValue])
-    /// What has happened since; nothing where only `revision` has moved.
+    /// The changes since the last action. Empty if only `revision` advanced.
     case changed([Change])
-    /// Ask how far this watch is.
+    /// Request a progress notification for this watch.
     case requestProgress(StoreWatchID)
-    /// The store refuses, and gives this reason; nil where it said nothing. `dueAction` lists anew.
+    /// The request failed with this status, or nil if there was no response. `dueAction` starts a
+    /// new list after a backoff.
     case pause(EtcdStatus?)
   }
 
-  /// One key as the store has it now; nil for one that is gone.
+  /// A change of one key. The value is nil if the key was deleted.
   public struct Change: Hashable, Sendable {
     public let key: Bytes
     public let value: KeyValue?
-    /// When it happened; 0 for a key that a list lacks.
+    /// The revision of the change, or 0 for a key that is missing from a list.
     public let revision: Int64
-    /// The key's value before this change; only an informer that began with `startReplay` has it.
+    /// The key's previous value. Set only if the informer was started with `startReplay`.
     public let previous: KeyValue?
 
     public init(
@@ -54,22 +55,23 @@ public struct Informer: Sendable {
     case watching(StoreWatchID)
   }
 
-  /// A list in pages, all of the first page's revision.
+  /// A paginated list, read at the revision of its first page.
   private struct Listing: Sendable {
-    /// 0: not known before the first page.
+    /// The revision, or 0 before the first page.
     var revision: Int64 = 0
     var found: [KeyValue] = []
   }
 
-  /// Keys in one answer.
+  /// The maximum number of keys per page.
   public static let pageKeysMax: Int64 = 500
-  /// Between two requests for progress to a member that lags behind.
+  /// The interval between progress requests to a lagging member.
   public static let progressRequestInterval = Duration.milliseconds(20)
 
   public let prefix: Bytes
-  /// Whoever takes the pages as they come needs none of them again: only the last one is held.
+  /// Whether all pages are retained. If false, only the last page is, for callers that process
+  /// pages as they arrive.
   public var accumulatesPages = true
-  /// Everything up to it was given out; 0 before the first list.
+  /// The revision up to which all changes were reported, or 0 before the first list.
   public private(set) var revision: Int64 = 0
   public private(set) var lastResponseAt: Instant?
   public private(set) var listCount: UInt64 = 0
@@ -78,13 +80,13 @@ public struct Informer: Sendable {
   private let backoff: Backoff
   private var phase = Phase.idle
   private var failures = 0
-  /// Somebody waits until it is reached.
+  /// The revision that a caller is waiting for.
   private var targetRevision: Int64 = 0
   private var isProgressRequested = false
   private var nextProgressRequestAt: Instant?
 
-  /// `watchedPrefix`: the longer prefix of those whose changes are of interest, where not all are.
-  /// `backoff`: between failures.
+  /// `watchedPrefix` is an optional longer prefix that restricts the watch. `backoff` is applied
+  /// between failures.
   public init(
     _ prefix: Bytes, watching watchedPrefix: Bytes? = nil,
     backoff: Backoff = Backoff(first: .milliseconds(100), longest: .seconds(5))
@@ -94,7 +96,7 @@ public struct Informer: Sendable {
     self.backoff = backoff
   }
 
-  /// Follows this key alone, and none that only starts with it.
+  /// Creates an informer for exactly this key, not for a prefix.
   public init(key: Bytes) {
     self.init(key)
     isSingleKey = true
@@ -102,12 +104,13 @@ public struct Informer: Sendable {
 
   public var isListed: Bool { revision > 0 }
 
-  /// The watch that it follows; nil while it has none.
+  /// The active watch, or nil if there is none.
   public var watch: StoreWatchID? {
     if case .watching(let watch) = phase { watch } else { nil }
   }
 
-  /// Ends it for good. It counts as having reached every revision, so that nobody waits for it.
+  /// Stops the informer permanently. It counts as having reached every revision, so that no caller
+  /// waits for it.
   public mutating func retire() {
     phase = .idle
     revision = .max
@@ -115,7 +118,7 @@ public struct Informer: Sendable {
 
   // MARK: - Time
 
-  /// When `dueAction` has something to say.
+  /// The time at which `dueAction` next returns an action.
   public var nextDue: Instant? {
     switch phase {
     case .backingOff(let until): until
@@ -124,7 +127,7 @@ public struct Informer: Sendable {
     }
   }
 
-  /// Says which step is due because time has passed, without any word from the store.
+  /// Returns the action that is due because time has passed, if any.
   public mutating func dueAction(now: Instant) -> Action? {
     switch phase {
     case .backingOff(let until) where until <= now: return startListing()
@@ -137,7 +140,7 @@ public struct Informer: Sendable {
     }
   }
 
-  /// Somebody needs everything up to `revision`, which the store had already.
+  /// Requests that the informer catch up to `revision`, which the store has already reached.
   public mutating func requireRevision(_ revision: Int64) {
     targetRevision = max(targetRevision, revision)
   }
@@ -158,19 +161,20 @@ public struct Informer: Sendable {
     return request
   }
 
-  /// Takes the answer to what `list` asked for.
+  /// Handles the result of a `list` request.
   public mutating func handle(
     _ result: StoreResult, now: Instant, random: inout PRNG
   ) -> Action {
-    // It answers a list that was given up.
+    // Ignore the result of an abandoned list.
     guard case .listing(let listing) = phase else { return .changed([]) }
     switch result {
     case .range(let page):
-      // Else the phase would hold what was found too, and each page would copy all of it.
+      // Otherwise the phase would also reference the accumulated keys, and each page would copy
+      // them all.
       phase = .idle
       lastResponseAt = now
       return handle(page, of: listing)
-    // The pages' revision is gone: from the first one again.
+    // The list's revision was compacted, so restart from the first page.
     case .rejected(.compacted): return startListing()
     case .rejected(let status): return backOff(status, now: now, random: &random)
     case .unknown, .txn, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
@@ -191,7 +195,7 @@ public struct Informer: Sendable {
     return .listed(listing.found)
   }
 
-  /// What failed together is not to be tried again together.
+  /// Backs off with jitter, so that informers that failed together do not retry together.
   private mutating func backOff(
     _ reason: EtcdStatus?, now: Instant, random: inout PRNG
   ) -> Action {
@@ -201,19 +205,20 @@ public struct Informer: Sendable {
     return .pause(reason)
   }
 
-  // MARK: - Following
+  // MARK: - Watching
 
   public mutating func startWatch(_ watch: StoreWatchID) -> WatchCreateRequest {
     phase = .watching(watch)
     var request = WatchCreateRequest(
       prefix: watchedPrefix, startRevision: min(revision, .max - 1) + 1)
     if isSingleKey { request.rangeEnd = Bytes() }
-    // An idle watch's start then moves with the store, ahead of compactions.
+    // Progress notifications keep an idle watch's resume revision ahead of compactions.
     request.progressNotify = true
     return request
   }
 
-  /// Follows from an older revision on, without a list: each change comes with what it replaced.
+  /// Starts a watch after an older revision, without a list. Each change includes the previous
+  /// value.
   public mutating func startReplay(
     after revision: Int64, _ watch: StoreWatchID
   ) -> WatchCreateRequest {
@@ -223,25 +228,27 @@ public struct Informer: Sendable {
     return request
   }
 
-  /// Takes what `watch` brings.
+  /// Handles a delivery of `watch`.
   public mutating func handle(
     _ delivery: StoreDelivery, now: Instant, random: inout PRNG
   ) -> Action {
     switch delivery {
     case .events(let delivered, let events):
       return .changed(handle(events: events, upTo: delivered, now: now))
-    // What happened meanwhile is found by a list.
+    // A new list recovers the missed changes.
     case .compacted: return startListing()
     case .ended(let status): return backOff(status, now: now, random: &random)
     }
   }
 
-  /// Takes whole revisions; gives the changes that are news.
+  /// Handles the events of complete revisions and returns the changes that were not reported
+  /// before.
   public mutating func handle(
     events: [Event], upTo delivered: Int64, now: Instant
   ) -> [Change] {
     lastResponseAt = now
-    // Not with the list: a watch that is refused after each list must not make lists by the dozen.
+    // Reset here, not after a list, so that a watch that is rejected after every list still backs
+    // off.
     failures = 0
     var changes: [Change] = []
     for event in events {
@@ -254,7 +261,7 @@ public struct Informer: Sendable {
     revision = max(revision, delivered)
     if events.isEmpty && isProgressRequested {
       isProgressRequested = false
-      // A member that lags behind answers for what it has: it is asked again, in a while.
+      // A lagging member reports only its own revision, so request progress again later.
       if revision < targetRevision { nextProgressRequestAt = now + Self.progressRequestInterval }
     }
     return changes

@@ -1,19 +1,21 @@
 public import Base
 public import EtcdAPI
 
-/// Drives the informer of a core that follows a single prefix, and numbers its calls and watches.
+/// Drives the informer of a core that watches a single prefix, and assigns IDs to its calls and
+/// watches.
 public struct PrefixFeed: Sendable {
   public private(set) var informer: Informer
   private var random: PRNG
   private var lastRequestID: UInt64 = 0
 
-  /// The core learns one of these from each event.
+  /// The result of handling one event.
   public enum Update: Sendable {
-    /// These are all keys. A later list follows a watch that could not be resumed.
+    /// All keys. Another list follows if a watch cannot be resumed.
     case listed([Informer.Change])
-    /// These keys have changed, which may be none.
+    /// The keys that have changed; possibly none.
     case changed([Informer.Change])
-    /// The store refuses for this reason, or with nil does not answer. It will be asked again.
+    /// The store rejected the request with this status, or did not respond if it is nil. The
+    /// request will be retried.
     case paused(EtcdStatus?)
   }
 
@@ -22,12 +24,12 @@ public struct PrefixFeed: Sendable {
     random = PRNG(seed: entropy)
   }
 
-  /// Asks for the first list.
+  /// Requests the first list.
   public mutating func start(sending send: (StoreEffect) -> Void) {
     _ = perform(informer.startListing(), send)
   }
 
-  /// Takes an event of the store, or with nil the time alone.
+  /// Handles a store event, or only the passage of time if `event` is nil.
   public mutating func handle(
     _ event: StoreEvent?, now: Instant, sending send: (StoreEffect) -> Void
   )
@@ -42,7 +44,8 @@ public struct PrefixFeed: Sendable {
     return perform(next ?? .changed([]), send)
   }
 
-  /// Numbers a call. The core may make calls of its own, and keeps their answers to itself.
+  /// Returns a new call ID. The core may make its own calls, and must not pass their results to the
+  /// feed.
   public mutating func nextCall() -> StoreCallID {
     lastRequestID += 1
     return StoreCallID(lastRequestID)

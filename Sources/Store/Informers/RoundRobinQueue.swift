@@ -1,9 +1,9 @@
 import Base
 
-/// A queue that takes from each group in turn, and keeps the order within a group.
+/// A queue that serves its groups in round-robin order, and is FIFO within each group.
 struct RoundRobinQueue<Element: Sendable>: Sendable {
   private var groups: [String: Deque<Element>] = [:]
-  /// The groups that have elements, in the order of their turns.
+  /// The non-empty groups, in round-robin order.
   private var groupOrder = Deque<String>()
   private(set) var count = 0
 

@@ -61,8 +61,8 @@ public struct SessionLease: Sendable {
       notBefore: now + Backoff.ofCalls.delay(afterFailures: failures, random: &random))
   }
 
-  /// Handles a keep-alive response, and returns false if the lease has expired. `remaining` is nil if
-  /// the request failed; it is then retried soon.
+  /// Handles a keep-alive response, and returns false if the lease has expired. `remaining` is nil
+  /// if the request failed; it is then retried soon.
   public mutating func renewed(_ id: Int64, seconds remaining: Int64?, now: Instant) -> Bool {
     guard case .renewing(id, let sentAt) = phase else { return true }
     switch remaining {

@@ -1,13 +1,14 @@
 public import Base
 
-/// The keys that one reconciler has to process. Groups of keys take turns, and each is FIFO.
+/// The keys that one reconciler has to process. Groups of keys are served round-robin, and each
+/// group is FIFO.
 ///
-///     idle --add--> queued --take--> planning --finish--> settling --informers--> idle
-///                     ^                  (added meanwhile: queued again) |
-///                     +--------------------------------------------------+
+///     idle --add--> queued --dequeue--> planning --finish--> awaitingSync --informers--> idle
+///                     ^                     (added meanwhile: queued again)  |
+///                     +------------------------------------------------------+
 ///
-/// A key is never planned twice at once, and never before the informers have seen what its last
-/// plan wrote. However often it is added meanwhile, it is planned once more.
+/// A key is never planned concurrently, and never before the informers have observed the writes of
+/// its last plan. If it is added any number of times meanwhile, it is planned once more.
 public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   /// A revision that an informer must reach before a key is planned again.
   public struct RequiredRevision: Equatable, Sendable {
@@ -27,13 +28,13 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
 
   private enum KeyState: Hashable {
     case idle, queued, planning
-    /// The number of needs that are not met yet.
+    /// The payload is the number of unmet requirements.
     case awaitingSync(Int)
   }
 
   private struct Entry {
     var state = KeyState.idle
-    /// Added since its plan was made.
+    /// Whether the key was added again since its planning started.
     var isDirty = false
     var failures = 0
     /// The number of the key's current timer. Older timers in the heap are ignored.
@@ -72,9 +73,9 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   private let group: @Sendable (Key) -> String
   private var ready = RoundRobinQueue<Key>()
   private var timers = Heap<Timer>()
-  /// The ends of pauses. Each counts as one unmet need of its key.
+  /// The end times of pauses. Each counts as one unmet requirement of its key.
   private var pauses = Heap<Timer>()
-  /// The unmet needs of each informer.
+  /// The unmet requirements for each informer.
   private var waiting: [Heap<PendingRequirement>]
   private var nextNumber: UInt64 = 0
   /// The total numbers of queued keys and of failed plans.
@@ -111,7 +112,7 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     entries[key] = entry
   }
 
-  /// Adds a key when `due` has come, unless it is added before.
+  /// Adds a key at `due`, unless it is added earlier.
   public mutating func add(_ key: Key, at due: Instant) {
     var entry = entries[key] ?? Entry()
     switch entry.state {
@@ -123,7 +124,7 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     }
   }
 
-  /// The next key to plan; it stays taken until `finish`.
+  /// Returns the next key to plan. It stays in progress until `finish`.
   public mutating func dequeue() -> Key? {
     guard let key = ready.popFirst() else { return nil }
     guard var entry = entries[key], entry.state == .queued else {
@@ -137,8 +138,8 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     return key
   }
 
-  /// Completes a taken key. `requirements` lists its writes that the informers have not yet seen.
-  /// The key is not taken again before `pause` has passed.
+  /// Completes a dequeued key. `requirements` lists its writes that the informers have not yet
+  /// observed. The key is not dequeued again before `pause` has passed.
   public mutating func finish(
     _ key: Key, _ outcome: Outcome, requirements: [RequiredRevision], pause: Duration = .zero,
     now: Instant,
@@ -168,7 +169,7 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     if unmet == 0 { markSynced(key) }
   }
 
-  /// An informer has seen everything up to `revision`.
+  /// Records that an informer has observed all changes up to `revision`.
   public mutating func advance(informer: Int, to revision: Int64) {
     while let first = waiting[informer].first, first.revision <= revision {
       _ = waiting[informer].popFirst()

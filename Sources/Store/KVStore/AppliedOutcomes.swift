@@ -1,9 +1,9 @@
 public import Base
 
-/// The answers to commands of one member, in the order of the log.
+/// The results of one member's commands, in log order.
 public struct AppliedOutcomes: Sendable {
   public struct Item: Hashable, Sendable {
-    /// As in the command.
+    /// The request number from the command.
     public let request: UInt64
     public let result: Result
 

@@ -1,12 +1,13 @@
 public import Base
 
-/// The format in the log, version 1; the log's own records carry the checksum.
+/// The log encoding of a batch, version 1. The log's own records carry the checksum.
 ///
 /// batch: version (1 byte), cluster milliseconds (varint), wall milliseconds (8 bytes,
 /// little-endian), number of commands (varint), commands. command: kind (1 byte), flags (1 byte),
-/// origin and request (varints), identity, body behind its length. identity: common name, number of
+/// origin and request (varints), identity, length-prefixed body. identity: common name, number of
 /// organizations, organizations, and for a token the user's name and the auth revision. Each name
-/// follows its length as a varint. `KVCommand.Flags` says which parts of the identity are present.
+/// is prefixed with its length as a varint. `KVCommand.Flags` indicates which parts of the identity
+/// are present.
 extension CommandBatch {
   static let version: UInt8 = 1
 
@@ -18,7 +19,7 @@ extension CommandBatch {
     for index in commands.indices { commands[index].encode(into: &buffer) }
   }
 
-  /// Reads a whole batch; bodies share the storage of `bytes`.
+  /// Decodes a complete batch. The bodies share the storage of `bytes`.
   public init(decoding bytes: Bytes) throws(KVFormatError) {
     var reader = FormatReader(bytes)
     let version = try reader.readUInt8()
@@ -53,7 +54,7 @@ extension KVCommand {
     }
   }
 
-  /// As in a batch; a follower forwards commands to the leader in this form.
+  /// Encodes the command as in a batch. A follower forwards commands to the leader in this form.
   public func encode(into buffer: inout ByteBuffer) {
     buffer.write(kind.rawValue)
     buffer.write(flags.rawValue)
@@ -71,7 +72,7 @@ extension KVCommand {
     buffer.write(prefixed: body)
   }
 
-  /// Reads a command that fills `bytes`.
+  /// Decodes a command from all of `bytes`.
   public init(decoding bytes: Bytes) throws(KVFormatError) {
     var reader = FormatReader(bytes)
     try self.init(from: &reader)

@@ -1,8 +1,8 @@
 public import Base
 
-/// One request that changes the replicated state, as it stands in the log.
+/// A request that changes the replicated state, as stored in the log.
 public struct KVCommand: Hashable, Sendable {
-  /// Numbers are part of the log's format.
+  /// The raw values are part of the log format.
   public enum Kind: UInt8, Sendable, CaseIterable {
     case put = 1
     case deleteRange = 2
@@ -15,11 +15,11 @@ public struct KVCommand: Hashable, Sendable {
     case alarm = 8
     /// Body: the certificate roles' JSON document.
     case certificateRoles = 9
-    /// Body: an encoded member record (names, peer and client URLs) that a member publishes of
+    /// Body: an encoded member record (names, peer and client URLs) that a member publishes about
     /// itself.
     case memberAttributes = 10
-    /// Body: an AlarmRequest that a member proposes of itself (NOSPACE); no client sends it, so no
-    /// permission is asked.
+    /// Body: an AlarmRequest that a member proposes for itself (NOSPACE). No client sends it, so
+    /// permissions are not checked.
     case memberAlarm = 11
     /// Body: a `MemberChange`.
     case memberChange = 12
@@ -28,24 +28,24 @@ public struct KVCommand: Hashable, Sendable {
     /// Body: an `AuthChange`.
     case auth = 14
 
-    /// The newest format of the log that this program knows. Format 2 added the member list, format
-    /// 3 holes in segments, promises between members and imports, and format 4 users.
+    /// The newest log format that this binary supports. Format 2 added the member list; format 3
+    /// holes in segments, promises between members and imports; and format 4 users.
     public static let newestFormat: UInt64 = 4
 
-    /// The format that brought this kind. A member stops at a kind that it does not know, so none
-    /// may be proposed before every member has published that it knows its format.
+    /// The log format that introduced this kind. A member stops at an unknown kind, so it must not
+    /// be proposed until every member has published support for this format.
     public var format: UInt64 {
       self == .auth ? 4 : self == .importing ? 3 : self == .memberChange ? 2 : 1
     }
   }
 
   public var kind: Kind
-  /// The member whose client waits for the answer, and that member's number for the request.
+  /// The member whose client waits for the response, and that member's request number.
   public var origin: NodeID
   public var request: UInt64
-  /// nil: the client had neither a certificate nor a token.
+  /// Nil if the client had neither a certificate nor a token.
   public var identity: ClientIdentity?
-  /// The etcd request message as it came in, never re-encoded.
+  /// The etcd request message as received, never re-encoded.
   public var body: Bytes
 
   public init(
@@ -59,11 +59,12 @@ public struct KVCommand: Hashable, Sendable {
   }
 }
 
-/// The payload of one log entry: commands that one leader gathered, with the time it gave them.
+/// The payload of one log entry: a batch of commands with the leader's timestamp.
 public struct CommandBatch: Hashable, Sendable {
-  /// Cluster time in milliseconds: never decreases along the log; stands still without a leader.
+  /// The cluster time in milliseconds. It never decreases along the log, and does not advance
+  /// without a leader.
   public var clusterMilliseconds: UInt64
-  /// The leader's civil time, for history only.
+  /// The leader's wall-clock time, used only for the history.
   public var wallTime: WallTime
   public var commands: [KVCommand]
 

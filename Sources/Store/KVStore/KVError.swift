@@ -1,10 +1,10 @@
 public import EtcdAPI
 public import Protobuf
 
-/// Why a request was refused. Nothing of it was done.
+/// The reason why a request was rejected. A rejected request has no effect.
 public enum KVError: Error, Hashable, Sendable {
   case keyNotProvided
-  /// `ignore_value` or `ignore_lease` on a key that is not there, or an empty operation in a Txn.
+  /// `ignore_value` or `ignore_lease` was used on a missing key, or a Txn has an empty operation.
   case keyNotFound
   case valueProvided
   case leaseProvided
@@ -25,13 +25,13 @@ public enum KVError: Error, Hashable, Sendable {
   case importOutOfOrder
   /// The one exception: the transaction was executed, and only its response is dropped.
   case responseTooLarge
-  /// The body is not the message that the method takes.
+  /// The body is not a valid request message for the method.
   case malformed(ProtobufError)
   case malformedCertificateRoles(CertificateRolesError)
 }
 
 extension KVError {
-  /// What the client sees: etcd's code and text (api/v3rpc/rpctypes).
+  /// The status for the client, with etcd's code and message (api/v3rpc/rpctypes).
   public var status: EtcdStatus {
     switch self {
     case .keyNotProvided: .keyNotProvided
@@ -62,7 +62,7 @@ extension KVError {
         code: 8,
         text: "the transaction was executed, but its response exceeds "
           + "\(ResponseWriter.bufferBytesMax >> 20) MiB; read fewer ranges in one transaction")
-    // gRPC's own answer to a message that it cannot read.
+    // gRPC's own status for a message that it cannot decode.
     case .malformed(let error):
       EtcdStatus(code: 13, text: "grpc: error while unmarshalling request: \(error)")
     case .malformedCertificateRoles(let error):

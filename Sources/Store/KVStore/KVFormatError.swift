@@ -1,24 +1,24 @@
 import Base
 
-/// Why bytes from the log, a file or a peer are not what they should be.
+/// An error in decoding data from the log, a file or a peer.
 public enum KVFormatError: Error, Hashable, Sendable {
   case wrongMagic
   case unknownVersion(UInt8)
   case unknownKind(UInt8)
   case invalidFlags(UInt8)
   case trailingBytes(count: Int)
-  /// A count or length that the bytes left cannot hold.
+  /// A count or length exceeds the remaining bytes.
   case outOfRange(UInt64, offset: Int)
   case truncated(offset: Int)
   case checksumMismatch(expected: UInt32, actual: UInt32)
-  /// A segment is not the one that its name says.
+  /// A segment's content does not match its ID.
   case wrongSegment(SegmentID)
   /// Records that contradict each other or the manifest.
   case inconsistentRecord(offset: Int)
   case certificateRoles(CertificateRolesError)
 }
 
-/// Reads our own formats: a `ByteReader` with this target's errors.
+/// A `ByteReader` for the store's own formats that throws `KVFormatError`.
 struct FormatReader {
   private var reader: ByteReader
 
@@ -60,7 +60,7 @@ struct FormatReader {
     }
   }
 
-  /// A count of items that take at least `itemBytesMin` bytes each.
+  /// Reads a count of items that each occupy at least `itemBytesMin` bytes.
   mutating func readCount(itemBytesMin: Int) throws(KVFormatError) -> Int {
     let count = try readVarint()
     guard count <= UInt64(remaining / itemBytesMin) else {

@@ -1,15 +1,15 @@
 public import Base
 
-/// The keys that a request names (etcd's key and range_end).
+/// The key range of a request (etcd's key and range_end).
 ///
-/// An empty range end names one key; `\0` is the end of all keys; an end at or before the key names
-/// nothing.
+/// An empty range end means a single key, and `\0` means no upper bound. The range is empty if its
+/// end is not after its key.
 public struct KeyRange: Hashable, Sendable {
   /// The first key.
   public let start: Bytes
-  /// Behind the last key; nil is the end of all keys.
+  /// The exclusive end, or nil if there is no upper bound.
   public let end: Bytes?
-  /// Whether it names exactly `start`.
+  /// Whether the range contains only `start`.
   public let isSingle: Bool
 
   public init(key: Bytes, rangeEnd: Bytes) {
@@ -30,13 +30,13 @@ public struct KeyRange: Hashable, Sendable {
     return key < end
   }
 
-  /// Whether no key lies in it.
+  /// Whether the range contains no key.
   public var isEmpty: Bool {
     guard !isSingle, let end else { return false }
     return !(start < end)
   }
 
-  /// The same range in storage of its own: what outlives the request must not hold its frame.
+  /// A copy with its own storage, so that it does not retain the request's buffer.
   var detached: KeyRange {
     KeyRange(start: start.detached, end: end?.detached, isSingle: isSingle)
   }
@@ -49,13 +49,13 @@ public struct KeyRange: Hashable, Sendable {
 }
 
 extension Bytes {
-  /// The same bytes in storage of their own.
+  /// A copy with its own storage.
   var detached: Bytes { Bytes(array) }
 
   /// The next key after this one: `key + "\0"`.
   var successor: Bytes { Bytes(array + [0]) }
 
-  /// Behind the last key that has this prefix; nil where that is the end of all keys.
+  /// The exclusive end of the keys with this prefix, or nil if there is no upper bound.
   var prefixEnd: Bytes? {
     var end = array
     while let last = end.last {

@@ -1,7 +1,7 @@
 public import Base
 public import EtcdAPI
 
-/// Reads at the applied state. Each writes a whole response message to the buffer's end, or throws
+/// Reads of the applied state. Each appends a complete response message to the buffer, or throws
 /// and writes nothing.
 extension KeySpace {
   func writeResponse(
@@ -62,7 +62,7 @@ extension KeySpace {
     }
   }
 
-  /// Asks for a permission that no key stands for.
+  /// Checks a privilege that is not tied to a key.
   public func authorize(
     _ level: PrivilegeLevel, _ identity: ClientIdentity?
   ) throws(KVError) {
@@ -75,7 +75,7 @@ extension KeySpace {
     }
   }
 
-  /// Writes a CertificateRolesGetResponse; for the administrator.
+  /// Writes a CertificateRolesGetResponse. Requires the administrator role.
   public func certificateRolesGet(
     identity: ClientIdentity?, header: ResponseHeader, into buffer: inout ByteBuffer
   ) throws(KVError) {
@@ -92,9 +92,9 @@ extension KeySpace {
   }
 }
 
-/// What a request needs that no single key stands for.
+/// The privilege that a request needs, independent of any key.
 public enum PrivilegeLevel: Sendable {
-  /// Any user or, where certificate roles are in force, any client certificate.
+  /// Any user or, if certificate roles are enabled, any client certificate.
   case authenticated
   /// The same, except that a user needs the role `root`.
   case rootUserOrCertificate

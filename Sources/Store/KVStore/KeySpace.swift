@@ -2,10 +2,11 @@ public import Base
 public import EtcdAPI
 import Protobuf
 
-/// What a key space is built with. Every member of a cluster has the same.
+/// The configuration of a key space. It is the same on every member of a cluster.
 public struct KeySpaceConfiguration: Hashable, Sendable {
-  /// A segment of the revision log is sealed at this length. 1 MiB: written in one go, and checked
-  /// or rewritten within 2 ms; a checkpoint's manifest holds a copy of the one that grows.
+  /// The length at which a revision log segment is sealed. A 1 MiB segment is written in one
+  /// operation, and verified or rewritten within 2 ms. A checkpoint's manifest contains a copy of
+  /// the unsealed segment.
   public var segmentBytes: Int
   public var plantedBug: KeySpacePlantedBug?
 
@@ -16,14 +17,14 @@ public struct KeySpaceConfiguration: Hashable, Sendable {
 
 /// The replicated state: keys and their history, leases, alarms, access rules and members.
 ///
-/// A pure function of the batches that were applied. Beside it, and not replicated, stand the
-/// watches of this member's clients. Semantics are etcd's: revisions start at 1, the first write
-/// makes 2.
+/// It is a pure function of the applied batches. It also holds the watches of this member's
+/// clients, which are not replicated. The semantics are etcd's: revisions start at 1, and the first
+/// write creates revision 2.
 public struct KeySpace: ~Copyable {
   let configuration: KeySpaceConfiguration
   /// The newest revision.
   public internal(set) var revision: Int64 = 1
-  /// etcd begins at -1, so that even Compact(0) passes once.
+  /// Starts at -1 as in etcd, so that Compact(0) succeeds once.
   var compacted: Int64 = -1
   /// The cluster time of the last batch, in milliseconds.
   public internal(set) var clusterMilliseconds: UInt64 = 0
@@ -35,23 +36,22 @@ public struct KeySpace: ~Copyable {
   var certificateRoles: CertificateRoles?
   var auth = AuthStore()
   let permissionCache = PermissionCache()
-  /// How often certificate roles were replaced.
+  /// The number of times that the certificate roles were replaced.
   public internal(set) var certificateRolesRevision: Int64 = 0
-  /// By member, ascending: what each published of itself.
+  /// The attributes that each member published, sorted by member ID.
   public internal(set) var memberAttributes: [MemberAttributes] = []
   /// Nil until the members are changed for the first time.
   public internal(set) var memberList: MemberList?
   var compaction: CompactionProgress?
-  /// A long deletion that is not finished, and the commands of its batch from its own on.
+  /// A large deletion in progress, and the remaining commands of its batch, including its own.
   var deletion: RangeDeletion?
   private var unapplied: ArraySlice<KVCommand> = []
   var prefetcher = Prefetch()
-  /// Revisions at which ranges are being read over several turns.
+  /// The revisions at which incremental range reads are in progress.
   var pinnedRevisions: [Int64] = []
   var hub = WatchHub()
   public var counters = KeySpaceCounters()
-  /// Watches that ask for fragments get responses below so many bytes: `--max-request-bytes` of
-  /// this member.
+  /// The maximum response size for watches with fragmentation: this member's `--max-request-bytes`.
   public var watchFragmentBytes = Limits.requestBytesMax
 
   public struct MemberAttributes: Hashable, Sendable {
@@ -67,19 +67,20 @@ public struct KeySpace: ~Copyable {
 
   /// The revision up to which history is compacted; 0 before the first compaction.
   public var compactRevision: Int64 { max(0, compacted) }
-  /// Keys that exist now.
+  /// The number of live keys.
   public var keyCount: Int { tree.countedTotal }
   public var alarms: [AlarmMember] { alarmMembers }
   public var leaseCount: Int { lessor.count }
 
-  /// Bytes that the state takes, for Status and the quota: log segments and index.
+  /// The size of the log segments and the index, used for Status and the quota.
   public var sizeBytes: UInt64 { UInt64(log.bytes + tree.bytesUsed) }
 
   public func hasAlarm(_ type: AlarmType) -> Bool {
     alarmMembers.contains { $0.alarm == type }
   }
 
-  /// The cluster time, in milliseconds, of the first batch that would end a lease; nil without any.
+  /// The earliest cluster time, in milliseconds, at which a batch would expire a lease; nil if
+  /// there is none.
   public var nextLeaseExpiryMilliseconds: UInt64? {
     guard let expiry = lessor.nextExpiry, expiry < .max else { return nil }
     return expiry + 1
@@ -89,11 +90,12 @@ public struct KeySpace: ~Copyable {
 // MARK: - Applying
 
 extension KeySpace {
-  /// Applies every command in order, deterministically, and answers those that came from `local`.
+  /// Applies the commands deterministically, in order, and writes responses for those that
+  /// originated at `local`.
   ///
-  /// The batch's time first ends the leases that are due. `header` gives everything but the
-  /// revision. A DeleteRange of more than `deletedKeysMax` keys interrupts the batch: see
-  /// `isApplying`.
+  /// Leases that are due at the batch's time expire first. `header` provides all header fields
+  /// except the revision. A DeleteRange of more than `deletedKeysMax` keys interrupts the batch;
+  /// see `isApplying`.
   public mutating func apply(
     _ batch: CommandBatch, respondingTo local: NodeID, header: ResponseHeader,
     deletedKeysMax: Int = .max, into outcomes: inout AppliedOutcomes
@@ -107,11 +109,11 @@ extension KeySpace {
       respondingTo: local, header: header, deletedKeysMax: deletedKeysMax, into: &outcomes)
   }
 
-  /// Whether the state stands in the middle of a revision. Until `continueApplying` has ended that,
-  /// nothing may be read, told to watchers, compacted or checkpointed.
+  /// Whether a revision is partially applied. Until `continueApplying` completes it, the state must
+  /// not be read, sent to watchers, compacted or checkpointed.
   public var isApplying: Bool { deletion != nil }
 
-  /// Goes on with the batch that was interrupted.
+  /// Continues the interrupted batch.
   public mutating func continueApplying(
     respondingTo local: NodeID, header: ResponseHeader, deletedKeysMax: Int,
     into outcomes: inout AppliedOutcomes
@@ -143,7 +145,7 @@ extension KeySpace {
         outcomes.items.append(AppliedOutcomes.Item(request: request, result: result))
       }
     }
-    // An empty slice would still hold the batch.
+    // An empty slice would still retain the batch.
     unapplied = []
   }
 
@@ -178,7 +180,7 @@ extension KeySpace {
     try rejectIfCorrupt()
     try rejectIfFull()
     try RequestCheck.check(request)
-    // Recorded: outside a Txn a missing lease comes before a missing key.
+    // As recorded from etcd: outside a Txn, a missing lease is reported before a missing key.
     if request.lease != 0 && !lessor.contains(request.lease) { throw .leaseNotFound }
     try precheck(request)
     var write = startWrite(command)

@@ -6,11 +6,11 @@ public enum KeySpacePlantedBug: String, PlantableBug {
   case currentValueCompacted = "current-value-compacted"
   /// A checkpoint does not list the holes of its segments.
   case holesForgotten = "holes-forgotten"
-  /// Behind a start, keys do not hang on their leases.
+  /// After a restart, keys are not attached to their leases.
   case leasedKeysForgotten = "leased-keys-forgotten"
-  /// A renewal is answered, and changes nothing.
+  /// A renewal is acknowledged but has no effect.
   case renewalIgnored = "renewal-ignored"
-  /// A watcher that catches up loses the revision behind each of its turns.
+  /// A watcher that is catching up skips the revision after each batch.
   case lateWatcherSkips = "late-watcher-skips"
   /// A watch gets a progress notification for a revision before its start.
   case progressBeforeStart = "progress-before-start"

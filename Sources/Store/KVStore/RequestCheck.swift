@@ -2,8 +2,8 @@ public import Base
 public import EtcdAPI
 public import Protobuf
 
-/// What a member checks before it proposes or reads, as etcd's v3rpc layer does: nothing here
-/// depends on the state, and nothing here is asked again while applying.
+/// Validates requests before a member proposes or serves them, as etcd's v3rpc layer does. The
+/// checks do not depend on the state.
 public enum RequestCheck {
   /// etcd's upper bound of a lease's TTL in seconds (lease.MaxLeaseTTL).
   public static let leaseTTLMax: Int64 = 9_000_000_000
@@ -26,7 +26,7 @@ public enum RequestCheck {
     return request
   }
 
-  /// `operationsMax`: `--max-txn-ops`.
+  /// Decodes and validates a Txn. `operationsMax` is `--max-txn-ops`.
   public static func transaction(
     _ body: Bytes, operationsMax: Int = Limits.transactionOperationsMax
   ) throws(KVError) -> TxnRequest {
@@ -39,8 +39,8 @@ public enum RequestCheck {
     return request
   }
 
-  /// The request to propose: with an identifier where the client left it to the server (`chosenID`,
-  /// positive) and a TTL of at least `ttlMin` seconds (etcd raises, it does not refuse).
+  /// Returns the request to propose. A missing ID is replaced with the positive `chosenID`, and, as
+  /// in etcd, a short TTL is raised to `ttlMin` seconds instead of being rejected.
   public static func leaseGrant(
     _ body: Bytes, ttlMin: Int64, chosenID: Int64
   ) throws(KVError) -> LeaseGrantRequest {
@@ -51,7 +51,7 @@ public enum RequestCheck {
     return request
   }
 
-  /// Parses certificate roles as they would be applied.
+  /// Validates a certificate roles document.
   public static func certificateRoles(_ document: Bytes) throws(KVError) {
     do throws(CertificateRolesError) {
       _ = try CertificateRoles(parsing: document)
@@ -60,7 +60,7 @@ public enum RequestCheck {
     }
   }
 
-  /// Any other request: only whether it is that message.
+  /// Decodes a request without further validation.
   public static func decode<Message: ProtobufMessage>(
     _ body: Bytes, as type: Message.Type = Message.self
   ) throws(KVError) -> Message {
@@ -87,7 +87,7 @@ public enum RequestCheck {
     if request.key.isEmpty { throw .keyNotProvided }
   }
 
-  /// The budget of a nested Txn shrinks by its parent's operations.
+  /// A nested Txn's operation limit is reduced by its parent's operations.
   static func check(_ request: TxnRequest, operationsMax: Int) throws(KVError) {
     let count = max(request.compare.count, request.success.count, request.failure.count)
     guard count <= operationsMax else { throw .tooManyOperations }
@@ -106,20 +106,20 @@ public enum RequestCheck {
   }
 }
 
-/// What one branch of a Txn writes: a key put twice, or put and deleted, is refused, but for the
-/// two branches of one nested Txn, of which only one runs (etcd checkIntervals).
+/// The writes of one Txn branch. A key that is put twice, or both put and deleted, is rejected,
+/// except across the two branches of a nested Txn, of which only one runs (etcd checkIntervals).
 private struct WriteSet {
   var puts: Set<Bytes> = []
   private var ranges: [KeyRange] = []
-  /// The same ranges, to be searched: a Txn may hold as many operations as its bytes allow.
+  /// An index of `ranges`, because a Txn may contain as many operations as fit into a request.
   private var deletedKeys: Set<Bytes> = []
   private var deletedRanges = IntervalTree<Bool>()
 
   mutating func collect(_ operations: [RequestOp]) throws(KVError) {
     for operation in operations {
       guard case .deleteRange(let delete) = operation.request else { continue }
-      // etcd takes the end `\0` literally here, so that a deletion to the end of all keys never
-      // overlaps (recorded: Fixtures/kvstore).
+      // etcd treats the end `\0` literally here, so an unbounded deletion never overlaps (recorded
+      // in Fixtures/kvstore).
       if delete.rangeEnd == "\0" { continue }
       add(KeyRange(key: delete.key, rangeEnd: delete.rangeEnd))
     }
@@ -160,7 +160,7 @@ private struct WriteSet {
 }
 
 extension TxnRequest {
-  /// Whether no branch, nested ones included, can write: such a Txn is served as a read.
+  /// Whether no branch, including nested ones, can write. Such a Txn is served as a read.
   public var isReadOnly: Bool {
     (success + failure).allSatisfy { operation in
       switch operation.request {
@@ -172,7 +172,7 @@ extension TxnRequest {
     }
   }
 
-  /// Whether every range in it asks for a serializable read: then it needs no quorum.
+  /// Whether the Txn has only serializable reads, and so needs no quorum.
   public var isSerializable: Bool {
     isReadOnly
       && (success + failure).allSatisfy { operation in
@@ -184,7 +184,7 @@ extension TxnRequest {
       }
   }
 
-  /// Whether a branch puts: refused while NOSPACE is raised.
+  /// Whether any branch has a put. Such a Txn is rejected during a NOSPACE alarm.
   public var mayPut: Bool {
     (success + failure).contains { operation in
       switch operation.request {

@@ -2,10 +2,11 @@ import Base
 import EtcdAPI
 import Protobuf
 
-/// Writes one response message into a buffer, or nothing where nobody waits for it here.
+/// Writes one response message into a buffer. Writes nothing if no client of this member waits for
+/// it.
 struct ResponseWriter {
-  /// Which header a response carries: inside a Txn only the revision, and in a nested TxnResponse
-  /// not even that, as etcd answers.
+  /// The header that a response carries. As in etcd, it has only the revision inside a Txn, and is
+  /// empty in a nested TxnResponse.
   enum HeaderForm {
     case full
     case nested
@@ -15,15 +16,15 @@ struct ResponseWriter {
   var buffer = ByteBuffer()
   private let header: ResponseHeader
   var isEnabled = true
-  /// Where the response to the current transaction begins.
+  /// The offset at which the current transaction's response starts.
   private var transactionStart = 0
-  /// Ranges of the current transaction were skipped, so its response must not be sent.
+  /// Whether ranges of the current transaction were skipped, so that its response must not be sent.
   private(set) var isTooLarge = false
 
   /// A small transaction can read the same large range thousands of times.
   static let bufferBytesMax = 256 << 20
 
-  /// The caller swaps its buffer in and out: a copy would be written to anew.
+  /// The caller swaps its buffer in and out, to avoid copy-on-write.
   init(_ header: ResponseHeader) {
     self.header = header
   }
@@ -32,14 +33,14 @@ struct ResponseWriter {
     (transactionStart, isTooLarge) = (buffer.count, false)
   }
 
-  /// Returns whether a further range of the transaction may be written. The buffer is shared, and a
-  /// small response does not fail because of those before it.
+  /// Returns whether another range of the transaction may be written. The buffer is shared, so a
+  /// small response is allowed even if earlier responses have filled it.
   mutating func admitRange() -> Bool {
     isTooLarge = buffer.count > max(Self.bufferBytesMax, transactionStart + (1 << 20))
     return !isTooLarge
   }
 
-  /// `field` is 1 in every message of etcd's.
+  /// Writes the response header. It is field 1 in all etcd messages.
   mutating func writeHeader(_ revision: Int64, _ form: HeaderForm = .full, field: UInt32 = 1) {
     guard isEnabled else { return }
     switch form {
@@ -77,7 +78,7 @@ struct ResponseWriter {
     buffer.write(message: message, field: field)
   }
 
-  /// Begins an embedded message; `endMessage` closes it.
+  /// Starts an embedded message, which `endMessage` closes.
   mutating func startMessage(field: UInt8) -> Int {
     guard isEnabled else { return 0 }
     buffer.write(field << 3 | 2)

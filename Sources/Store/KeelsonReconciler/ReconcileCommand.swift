@@ -86,7 +86,7 @@ package enum ReconcileCommand {
     do {
       try requireUTF8Arguments()
       let values = try flags.parse(arguments, environment: flags.connectionVariables)
-      // Without the separator, the program's flags could be taken for ours.
+      // Without the separator, the program's flags could be mistaken for this command's.
       let expected = flags.operands.isEmpty ? 0 : arguments.dropFirst(own.count + 1).count
       if values.operands.count > expected {
         let advice = flags.operands.isEmpty ? "" : ": the program must follow --"

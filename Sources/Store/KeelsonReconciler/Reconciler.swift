@@ -38,7 +38,7 @@ extension Reconciler {
   }
 }
 
-/// The circumstances of one run.
+/// The context of one run.
 public struct ReconcileContext: Sendable {
   /// The revision of the desired value, or for a deletion one at which the key did not exist.
   public var revision: Int64 = 0

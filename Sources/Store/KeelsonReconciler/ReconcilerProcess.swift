@@ -13,7 +13,7 @@ typealias Runner = (
   PrefixReconciler.Run, _ completion: @escaping (PrefixReconciler.RunResult) -> Void
 ) -> () -> Void
 
-/// The shell of `PrefixReconciler`. It must be used on the event loop's thread.
+/// Runs a `PrefixReconciler` and performs its effects. It must be used on the event loop's thread.
 final class ReconcilerProcess {
   private let logger: Logger
   private let host: CoreHost<PrefixReconciler>

@@ -1,6 +1,6 @@
 import Base
 
-/// A queue of distinct keys that wait behind the changed ones.
+/// A queue of distinct keys that are processed after the changed keys.
 struct KeyBacklog {
   private var order = Deque<Bytes>()
   private var members: Set<Bytes> = []

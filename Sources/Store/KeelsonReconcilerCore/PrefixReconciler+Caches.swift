@@ -2,7 +2,7 @@ import Base
 import EtcdAPI
 import Informers
 
-/// Listing and watching the prefixes, and the rules for which change queues a key.
+/// Lists and watches the prefixes, and decides which changes queue a key.
 extension PrefixReconciler {
   func entry(_ key: Bytes, in source: Source) -> PrefixCache.Entry? {
     caches[source]?.entries[key]
@@ -49,7 +49,7 @@ extension PrefixReconciler {
   private mutating func updateInformer(
     _ source: Source, _ update: (inout Informer, Instant, inout PRNG) -> Informer.Action?
   ) {
-    // The cache is taken out so that its dictionary is modified in place.
+    // Remove the cache temporarily so that its dictionary is modified in place without a copy.
     guard var cache = caches.removeValue(forKey: source) else { return }
     var changes: [PrefixCache.Change] = []
     var rejection: EtcdStatus?

@@ -100,7 +100,7 @@ extension PrefixReconciler {
     startCache(.candidates)
   }
 
-  /// Gives up the candidacy after the election key was found to be gone. A new campaign follows.
+  /// Gives up the candidacy after the election key was deleted. A new campaign follows.
   mutating func withdraw(because reason: String) {
     stepDown(because: reason)
     dropCache(.candidates)

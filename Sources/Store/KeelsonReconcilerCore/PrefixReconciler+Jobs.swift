@@ -7,8 +7,8 @@ import Informers
 ///     queued --> marking --> running --> writing --> done
 ///
 /// The marker is written before the first run. It shows that the actual key belongs to this
-/// reconciler, and tells a later leader of a key whose run never reported. Before a deletion it is
-/// written again, which checks with the store that the key is still not desired.
+/// reconciler, and lets a later leader find a key whose run never reported a result. It is written
+/// again before a deletion, to confirm with the store that the key is still not desired.
 extension PrefixReconciler {
   struct Job {
     enum Phase: Equatable {
@@ -17,7 +17,7 @@ extension PrefixReconciler {
       case timedOut
       /// Leadership was lost. The job only keeps the key from running twice.
       case abandoned
-      /// The job ends with this outcome once the store has the result.
+      /// The job ends with this outcome once the result is stored.
       case writing(WorkQueue<Bytes>.Outcome)
     }
 
@@ -25,7 +25,7 @@ extension PrefixReconciler {
     let desired: PrefixCache.Entry?
     let batchKeys: Int?
     let isRetry: Bool
-    /// The marker's value and revision, which is 0 if there is no marker.
+    /// The marker's value and revision. The revision is 0 if there is no marker.
     let record: ReconcileRecord
     var markerRevision: Int64
     var phase = Phase.marking
@@ -127,7 +127,7 @@ extension PrefixReconciler {
     guard let job = jobs[key], case .candidate(_, let created) = candidacy else {
       preconditionFailure("only the leader starts runs")
     }
-    // The program of a batch would take the empty input of a deletion for an empty prefix.
+    // In batch mode, the program would mistake the empty input of a deletion for an empty prefix.
     if configuration.keys.isBatch, job.desired == nil { return delete(key, job) }
     convergedKeys[key] = nil
     jobs[key]?.phase = .running(deadline: now + configuration.timeout)

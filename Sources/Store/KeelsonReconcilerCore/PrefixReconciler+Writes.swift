@@ -4,7 +4,7 @@ import Informers
 
 /// The transactions that store the marker and the result of a job.
 extension PrefixReconciler {
-  /// The most bytes of an output and a desired value in one transaction.
+  /// The maximum combined size of an output and a desired value in one transaction.
   private static let recordedBytesMax = outputBytesMax + (256 << 10)
   private static let errorBytesMax = 1024
 
@@ -16,7 +16,7 @@ extension PrefixReconciler {
     var record = ReconcileRecord(Bytes())
     (record.revision, record.batchKeys) = (job.desiredRevision, job.batchKeys)
     jobs[key]?.recordedResult = nil
-    // A job that has a recorded result already was refused as too large.
+    // If the job already has a recorded result, its previous write was rejected as too large.
     if let value = job.desired?.value, value.count + output.count <= Self.recordedBytesMax,
       job.recordedResult == nil
     {
@@ -48,7 +48,7 @@ extension PrefixReconciler {
     write(key, job, if: [], [put(record.encoded, at: key, in: .markers)])
   }
 
-  /// Deletes the actual key and the marker. If the key is desired again, it is queued already.
+  /// Deletes the actual key and the marker. If the key is desired again, it is already queued.
   mutating func delete(_ key: Bytes, _ job: Job) {
     jobs[key]?.phase = .writing(.done(requeueAfter: nil))
     uncertainMarkers.insert(key)
@@ -59,8 +59,8 @@ extension PrefixReconciler {
 
   // MARK: - Transactions
 
-  /// Sends a transaction whose first operation changes the marker. The compare of the marker keeps
-  /// a delayed transaction from undoing a later one.
+  /// Sends a transaction whose first operation changes the marker. Comparing the marker's revision
+  /// prevents a delayed transaction from undoing a later one.
   mutating func write(
     _ key: Bytes, _ job: Job, if compares: [Compare], _ operations: [RequestOp.Request]
   ) {
@@ -138,7 +138,7 @@ extension PrefixReconciler {
 }
 
 extension EtcdStatus {
-  /// Whether the store or gRPC refused a request for its size.
+  /// Whether the store or gRPC rejected a request because of its size.
   fileprivate var isRequestTooLarge: Bool {
     self == .requestTooLarge || (code == 8 && text.contains(bytes: "message larger than max"))
   }

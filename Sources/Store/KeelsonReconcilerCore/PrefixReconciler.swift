@@ -138,7 +138,7 @@ public struct PrefixReconciler: Core {
   var counters = PrefixReconcilerStatus.Counters()
 
   var lease: SessionLease
-  /// The time until which runs may go on without another lease renewal.
+  /// The time until which runs may continue without another lease renewal.
   var leaseDeadline: Instant?
   var candidacy = Candidacy.none(retryAt: nil)
   var isOverlapChecked = false
@@ -152,14 +152,14 @@ public struct PrefixReconciler: Core {
     backoff: Backoff(first: .milliseconds(100), longest: .seconds(30)))
   /// The unchanged keys that a new leader still has to run.
   var backlog = KeyBacklog()
-  /// The failing keys that were taken from the queue, and wait for a free slot.
+  /// The failing keys that were dequeued and are waiting for a free slot.
   var retries = KeyBacklog()
   var batch = Batch()
   var singlePass = SinglePass()
   var jobs: [Bytes: Job] = [:]
   /// The actual values that this process wrote and has not yet seen in its watch.
   var ownWrites: [Bytes: Bytes] = [:]
-  /// The keys whose marker a transaction with an unknown outcome may delete at any time.
+  /// The keys whose marker may still be deleted by a transaction with an unknown outcome.
   var uncertainMarkers: Set<Bytes> = []
   /// The keys whose last run in this term succeeded, and when each must run again unchanged.
   var convergedKeys: [Bytes: Instant?] = [:]
@@ -263,7 +263,7 @@ public struct PrefixReconciler: Core {
     emit(.stopped(error: fatalFailure))
   }
 
-  /// Stops if the store denied access. A copy that cannot work must not keep the leadership.
+  /// Stops if the store denied access. A replica that cannot work must not remain the leader.
   mutating func stopIfDenied(_ status: EtcdStatus?, to action: Failure.Access, _ prefix: Bytes) {
     if let status, status == .userNameEmpty || status == .authenticationFailed {
       return stop(error: .notAuthenticated(status))

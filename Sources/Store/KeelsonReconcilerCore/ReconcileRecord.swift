@@ -1,7 +1,7 @@
 public import Base
 import JSON
 
-/// The value of a key's marker: what the reconciler last did for that key.
+/// The value of a key's marker, which records the reconciler's last result for that key.
 ///
 /// It is one line of JSON, followed by the desired value of the last successful run. A marker is
 /// empty before the first run has ended, and so are the markers of earlier releases.
@@ -17,7 +17,7 @@ public struct ReconcileRecord: Equatable, Sendable {
   /// The desired key's revision in the run that failed; 0 for a deletion.
   public var errorRevision: Int64 = 0
 
-  /// Reads a marker. Anything unreadable counts as an empty record.
+  /// Decodes a marker. A malformed marker results in an empty record.
   public init(_ marker: Bytes) {
     let end = marker.firstOffset { $0 == UInt8(ascii: "\n") }
     guard let fields = try? JSONValue(parsing: marker.prefix(end ?? marker.count)) else { return }

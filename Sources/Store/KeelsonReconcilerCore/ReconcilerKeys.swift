@@ -6,7 +6,7 @@ import EtcdAPI
 ///     DESIRED<key>                           the input, which others write
 ///     ACTUAL<key>                            the output
 ///     /reconcilers/<ACTUAL>/desired          the desired prefix of this actual prefix
-///     /reconcilers/<ACTUAL>/election/<lease> one key for each running copy
+///     /reconcilers/<ACTUAL>/election/<lease> one key for each running replica
 ///     /reconcilers/<ACTUAL>/keys/<key>       a marker from the first run to the deletion
 ///
 /// The state prefix is derived from the percent-encoded actual prefix, so all processes that write
@@ -95,7 +95,8 @@ public struct ReconcilerKeys: Hashable, Sendable {
     Bytes("/reconcilers/\(actual.array.map(percentEncoded).joined())/")
   }
 
-  /// Reads a key of each reconciler whose actual prefix is a part or an extension of this one.
+  /// A query for one key of each reconciler whose actual prefix is a prefix or an extension of this
+  /// one.
   var overlapQuery: TxnRequest {
     let encoded = state.prefix(state.count - 1)
     let extensions = [
@@ -127,7 +128,8 @@ public struct ReconcilerKeys: Hashable, Sendable {
   public var markers: Bytes { Bytes(joining: [hostState, "keys/"]) }
 
   /// Returns whether a key can be passed unchanged in a `String` and an environment variable. An
-  /// empty key is refused, because a script would then act on `directory/$KEY` as a whole.
+  /// empty key is rejected, because a script that uses `directory/$KEY` would act on the entire
+  /// directory.
   public static func isSupported(_ key: Bytes) -> Bool {
     (1...keyBytesMax).contains(key.count) && key.firstOffset { $0 == 0 } == nil && key.utf8 != nil
   }

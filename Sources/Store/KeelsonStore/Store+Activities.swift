@@ -16,7 +16,7 @@ extension Store {
 
     private let state = Mutex(State())
 
-    /// Adds a task and returns its number. After `cancelAll`, the task is cancelled at once.
+    /// Adds a task and returns its ID. After `cancelAll`, the task is cancelled immediately.
     fileprivate func add<Value: Sendable>(_ task: Task<Value, Never>) -> Int {
       let activity = Activity(cancel: { task.cancel() }, wait: { _ = await task.value })
       let (id, isClosed) = state.withLock { state in

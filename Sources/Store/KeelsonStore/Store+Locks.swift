@@ -4,7 +4,7 @@ import StoreClient
 import StoreCommands
 
 extension Store {
-  /// A lock that this client holds. It has the keys of `etcdctl lock` and `etcdctl elect`.
+  /// A lock that this client holds. It uses the same keys as `etcdctl lock` and `etcdctl elect`.
   public struct Lock: Hashable, Sendable {
     public let key: String
     /// A number that is larger for each later holder.
@@ -54,7 +54,7 @@ extension Store {
         }.get()
       },
       while: { try await self.request { _ in try await candidate.renew() } })
-    // A new task is not cancelled. If the request fails, the lease expires instead.
+    // A new task does not inherit cancellation. If the request fails, the lease expires instead.
     await Task { try? await revoke(lease) }.value
     return try result.get()
   }

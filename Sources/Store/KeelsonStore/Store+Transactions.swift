@@ -9,7 +9,7 @@ extension Store {
     fileprivate var end = Bytes()
 
     private init(start: Bytes, end: Bytes) {
-      // The store has no empty key, and takes the smallest one as the start of all keys.
+      // The store has no empty key, so a range from the beginning starts at the smallest key.
       (self.start, self.end) = (start.isEmpty && !end.isEmpty ? KeyRanges.unbounded : start, end)
     }
 

@@ -18,7 +18,7 @@ struct MemoryConnector: MemberConnector, Sendable {
   func connect(to endpoint: StoreEndpoint) -> any MemberConnection { member.value }
 }
 
-/// A key space that applies requests at once, without Raft or a disk.
+/// An in-memory member that applies requests directly to a key space, without Raft or a disk.
 private final class MemoryMember: MemberConnection {
   private unowned let loop: EventLoop
   private let start = Machine.now()
@@ -89,7 +89,7 @@ private final class MemoryMember: MemberConnection {
     }
   }
 
-  /// Applies a batch. One without commands only expires leases.
+  /// Applies a batch of commands. An empty batch only expires leases.
   @discardableResult
   private func apply(_ commands: [KVCommand]) -> AppliedOutcomes {
     var outcomes = AppliedOutcomes()

@@ -1,13 +1,15 @@
 public import Base
 
 extension ClusterConfiguration {
-  /// The format's version: the payload's first byte.
+  /// The format version, stored in the first byte of the payload.
   static let formatVersion: UInt8 = 1
-  /// More members than any cluster has; what a decoder takes.
+  /// The maximum number of members per list that the decoder accepts, far more than any cluster
+  /// has.
   static let membersMax = 64
 
-  /// A configuration entry's payload: version, then voters, outgoing and learners, each a count
-  /// (varint) and ascending members (64 bits, little-endian).
+  /// Returns the payload of a configuration entry: the format version, then the voters, outgoing
+  /// voters and learners. Each list is a count (varint) followed by ascending member IDs (64 bits,
+  /// little-endian).
   public func encoded() -> Bytes {
     var buffer = ByteBuffer(capacity: 4 + 8 * (voters.count + outgoing.count + learners.count))
     buffer.write(ClusterConfiguration.formatVersion)
@@ -18,7 +20,7 @@ extension ClusterConfiguration {
     return buffer.take()
   }
 
-  /// Reads what `encoded` writes; nil where the bytes are anything else.
+  /// Decodes the output of `encoded`. Returns nil if the payload is malformed.
   public init?(decoding payload: Bytes) {
     var reader = ByteReader(payload)
     var lists: [[NodeID]] = []

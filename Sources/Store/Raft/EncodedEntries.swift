@@ -1,12 +1,12 @@
 public import Base
 
-/// The entries of an append as its message carries them. Encoded once, they serve the messages to
-/// all followers that need the same ones; long payloads stay where they lie.
+/// The log entries of an append message in wire format. They are encoded once and shared by the
+/// messages to all followers that need the same entries. Large payloads are not copied.
 ///
-/// Format: how many there are (varint), then of each its term (varint), its kind (1 byte) and its
-/// payload behind the length (varint). An entry's index is not written: it follows from its place.
+/// Format: the entry count (varint), then each entry's term (varint), kind (1 byte), payload length
+/// (varint) and payload. The index is not encoded, because it follows from the entry's position.
 public struct EncodedEntries: Sendable {
-  /// One behind the other, the entries' bytes.
+  /// The encoded bytes, as chunks to be concatenated in order.
   public let chunks: [Bytes]
   private let first: EntryID?
   private let last: EntryID?
@@ -39,8 +39,8 @@ public struct EncodedEntries: Sendable {
     entry.payload.count >= Limits.sharedBytesMin
   }
 
-  /// Whether these are the same entries, both taken from one log: there an entry's identity stands
-  /// for all before it, too (Raft §5.3).
+  /// Returns whether `entries` are the encoded entries. Both must come from the same log, where an
+  /// entry's ID also identifies all preceding entries (Raft §5.3).
   public func matches(_ entries: [Entry]) -> Bool {
     first == entries.first?.id && last == entries.last?.id
   }

@@ -3,11 +3,11 @@ public import Base
 /// One entry of the replicated log.
 public struct Entry: Hashable, Sendable {
   public enum Kind: UInt8, Sendable {
-    /// A leader's first entry of its term (Raft §8): commits what earlier terms left.
+    /// A leader's first entry of its term (Raft §8). It commits the entries of earlier terms.
     case empty = 0
-    /// Payload: the state machine's own.
+    /// The payload is a state machine command, opaque to Raft.
     case command = 1
-    /// Payload: an encoded `ClusterConfiguration`.
+    /// The payload is an encoded `ClusterConfiguration`.
     case configuration = 2
   }
 
@@ -25,11 +25,12 @@ public struct Entry: Hashable, Sendable {
   public var term: Term { id.term }
 }
 
-/// What must be durable before a message that depends on it leaves (Raft §5.1: currentTerm,
-/// votedFor). The commit index is not part of it: it is learned anew from a leader.
+/// The state that must be durable before a message that depends on it is sent (Raft §5.1:
+/// currentTerm, votedFor). The commit index is not included, because a restarted node learns it
+/// from the leader.
 public struct HardState: Hashable, Sendable {
   public var term: Term
-  /// Whom this node voted for in `term`.
+  /// The candidate that this node voted for in `term`.
   public var vote: NodeID?
 
   public init(term: Term = .zero, vote: NodeID? = nil) {
@@ -38,8 +39,8 @@ public struct HardState: Hashable, Sendable {
   }
 }
 
-/// Who votes and who only listens. `outgoing` is non-empty during joint consensus (thesis §4.3).
-/// Each list is sorted and without duplicates.
+/// The voters and non-voting learners of a cluster. `outgoing` is non-empty during joint consensus
+/// (thesis §4.3). Each list is sorted and has no duplicates.
 public struct ClusterConfiguration: Hashable, Sendable {
   public var voters: [NodeID]
   public var outgoing: [NodeID]
@@ -52,7 +53,7 @@ public struct ClusterConfiguration: Hashable, Sendable {
   }
 }
 
-/// Where a snapshot stands: the state after applying the log up to `last`.
+/// Describes a snapshot, which contains the state after applying the log up to `last`.
 public struct SnapshotMetadata: Hashable, Sendable {
   public let last: EntryID
   public let configuration: ClusterConfiguration

@@ -1,6 +1,6 @@
 import Base
 
-/// An election's number (Raft §5.1). Zero before the first election.
+/// A Raft election term (Raft §5.1). It is zero before the first election.
 public struct Term: Hashable, Comparable, Sendable, CustomStringConvertible {
   public let value: UInt64
 
@@ -14,7 +14,7 @@ public struct Term: Hashable, Comparable, Sendable, CustomStringConvertible {
   public var description: String { String(value) }
 }
 
-/// A position in the log (Raft §5.3). The first entry has index 1; zero is before it.
+/// A position in the log (Raft §5.3). The first entry has index 1, so zero precedes all entries.
 public struct LogIndex: Hashable, Comparable, Sendable, CustomStringConvertible {
   public let value: UInt64
 
@@ -28,8 +28,8 @@ public struct LogIndex: Hashable, Comparable, Sendable, CustomStringConvertible 
   public var description: String { String(value) }
 }
 
-/// Names one entry: by the Log Matching property (Raft §5.3) two logs that hold it are equal up to
-/// it.
+/// The term and index of a log entry. By the Log Matching property (Raft §5.3), two logs that
+/// contain this entry are identical up to it.
 public struct EntryID: Hashable, Sendable, CustomStringConvertible {
   public let term: Term
   public let index: LogIndex
@@ -42,13 +42,13 @@ public struct EntryID: Hashable, Sendable, CustomStringConvertible {
   public static let zero = EntryID(term: .zero, index: .zero)
   public var description: String { "\(term)/\(index)" }
 
-  /// Raft §5.4.1: the later term wins, then the longer log.
+  /// Compares two logs by their last entries: first by term, then by index (Raft §5.4.1).
   public func isAtLeastAsUpToDate(as other: EntryID) -> Bool {
     term == other.term ? index >= other.index : term > other.term
   }
 }
 
-/// Names one linearizable read at the member that began it; unique while the process lives.
+/// Identifies a linearizable read on the member that started it. Unique within one process.
 public struct ReadContext: Hashable, Sendable {
   public let value: UInt64
 
@@ -57,7 +57,7 @@ public struct ReadContext: Hashable, Sendable {
   }
 }
 
-/// Numbers the store effects of one node: 1, 2, 3, ...
+/// The sequence number of a node's request to persist state: 1, 2, 3, ...
 public struct PersistSequence: Hashable, Comparable, Sendable {
   public let value: UInt64
 

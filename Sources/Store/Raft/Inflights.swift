@@ -1,6 +1,6 @@
 import Base
 
-/// Append messages sent to one follower and not yet accepted, counted in payload bytes.
+/// Tracks the unacknowledged append messages to one follower and their total payload size.
 struct Inflights {
   private(set) var bytes = 0
   private var messages = Deque<(last: LogIndex, bytes: Int)>()
@@ -10,7 +10,7 @@ struct Inflights {
     bytes += added
   }
 
-  /// The follower holds everything up to `match`.
+  /// Removes the messages that the follower has acknowledged, up to index `match`.
   mutating func acknowledge(through match: LogIndex) {
     while let first = messages.first, first.last <= match {
       bytes -= first.bytes

@@ -1,6 +1,6 @@
 public import Base
 
-/// A message between two Raft nodes. `term` is the sender's, but for `preVote` and a granted
+/// A message between two Raft nodes. `term` is the sender's term, except in `preVote` and a granted
 /// `preVoteResponse`, which carry the term that the candidate would have (thesis §9.6).
 public struct Message: Hashable, Sendable {
   public let from: NodeID
@@ -18,29 +18,33 @@ public struct Message: Hashable, Sendable {
   public enum Body: Hashable, Sendable {
     case preVote(last: EntryID)
     case preVoteResponse(granted: Bool)
-    /// `isTransfer`: a leader asked for this election, so leases of leadership do not refuse it.
+    /// RequestVote (Raft §5.2). `isTransfer` means that the leader requested this election, so
+    /// voters ignore the leader lease.
     case vote(last: EntryID, isTransfer: Bool)
     case voteResponse(granted: Bool)
-    /// AppendEntries (Raft §5.3). `entries` follow `previous` without a gap; may be empty.
+    /// AppendEntries (Raft §5.3). `entries` directly follow `previous`, and may be empty.
     case append(previous: EntryID, entries: [Entry], commit: LogIndex)
-    /// Committed up to here, which the receiver accepted in this term. Not answered.
+    /// Advances the commit index to an index that the receiver acknowledged in this term. It has no
+    /// response.
     case commit(LogIndex)
-    /// `match` is durable at the follower.
+    /// The follower has persisted the log up to `match`.
     case appendAccepted(match: LogIndex)
-    /// `rejected` is the `previous` that did not match; `hint` is where the follower's log may.
+    /// `rejected` is the index of the `previous` entry that did not match. `hint` is the last entry
+    /// at which the follower's log may match.
     case appendRejected(rejected: LogIndex, hint: EntryID)
-    /// `read` is the leader's newest read round in this term; zero before the first.
+    /// `read` is the leader's latest read round in this term, or zero before the first.
     case heartbeat(commit: LogIndex, read: UInt64)
     case heartbeatResponse(read: UInt64)
-    /// The follower needs what the leader's log no longer holds; the state itself travels apart.
+    /// Sent when the follower needs entries that the leader has compacted. The snapshot data is
+    /// transferred separately.
     case snapshot(SnapshotMetadata)
-    /// The follower's log starts anew behind `match`, which is durable.
+    /// The follower has durably installed a snapshot, and its log now starts after `match`.
     case snapshotInstalled(match: LogIndex)
-    /// A leader hands over (thesis §3.10): campaign at once.
+    /// Tells the target of a leadership transfer to start an election immediately (thesis §3.10).
     case timeoutNow
-    /// A follower's linearizable read (thesis §6.4).
+    /// A follower's request for the read index of a linearizable read (thesis §6.4).
     case readIndex(ReadContext)
-    /// nil: the leader could not confirm it; read again.
+    /// The index is nil if the leader could not confirm its leadership. The read must be retried.
     case readIndexResponse(ReadContext, LogIndex?)
   }
 }

@@ -1,6 +1,6 @@
 public import Base
 
-/// Why a peer's bytes are no message.
+/// An error in decoding a Raft message from a peer.
 public enum MessageCodecError: Error, Equatable {
   case reader(ByteReaderError)
   case unknownVersion(UInt8)
@@ -8,19 +8,20 @@ public enum MessageCodecError: Error, Equatable {
   case unknownEntryKind(UInt8)
   /// A flag that is neither 0 nor 1.
   case invalidBoolean(UInt8)
-  /// A term, index or count beyond what a cluster can reach.
+  /// A term, index or count that is larger than a cluster can reach.
   case outOfRange(UInt64)
   case invalidConfiguration
   case trailingBytes(Int)
 }
 
-/// Messages between nodes as bytes, little-endian: version (1 byte), kind (1), from, to (8 each),
-/// term (varint), then the body. Numbers are bounded, so that no arithmetic on them overflows.
+/// Encodes and decodes Raft messages. The format is little-endian: version (1 byte), kind (1), from
+/// and to (8 each), term (varint), then the body. Numbers are bounded so that arithmetic on them
+/// cannot overflow.
 public enum MessageCodec {
   static let version: UInt8 = 1
-  /// Terms and indexes stay below: 2^62 of them take longer than any cluster lives.
+  /// The exclusive upper bound of terms and indexes. No cluster runs long enough to reach it.
   static let numberMax: UInt64 = 1 << 62
-  /// Bytes that an entry takes beside its payload, at least: what bounds a count of entries.
+  /// The minimum encoded size of an entry, used to validate the entry count.
   private static let entryBytesMin: UInt64 = 3
 
   private enum Kind: UInt8 {
@@ -50,7 +51,7 @@ public enum MessageCodec {
     for chunk in EncodedEntries(entries).chunks { buffer.write(chunk) }
   }
 
-  /// Appends the message but for an append's entries: `EncodedEntries` follow.
+  /// Appends the message without the entries of an append. The caller adds `EncodedEntries`.
   public static func encodeHeader(_ message: Message, into buffer: inout ByteBuffer) {
     buffer.write(version)
     buffer.write(kind(of: message.body).rawValue)
@@ -119,8 +120,8 @@ public enum MessageCodec {
 
   // MARK: - Decoding
 
-  /// Reads one message, which must be all of `bytes`; payloads share their storage. The caller
-  /// still checks that `from` is the peer that its transport authenticated.
+  /// Decodes a message that fills all of `bytes`. Payloads share storage with `bytes`. The caller
+  /// must check that `from` is the peer that the transport authenticated.
   public static func decode(_ bytes: Bytes) throws(MessageCodecError) -> Message {
     var reader = Reader(bytes)
     let version = try reader.readByte()
@@ -175,7 +176,7 @@ public enum MessageCodec {
     after previous: LogIndex, _ reader: inout Reader
   ) throws(MessageCodecError) -> [Entry] {
     let count = try reader.readNumber()
-    // Before the reservation: a count must not reserve more than came.
+    // Validate the count first, so that it cannot reserve more memory than the message could fill.
     guard count <= UInt64(reader.remaining) / entryBytesMin else { throw .outOfRange(count) }
     var entries: [Entry] = []
     entries.reserveCapacity(Int(count))
@@ -194,7 +195,7 @@ public enum MessageCodec {
     return entries
   }
 
-  /// A byte reader with this format's bounds and errors.
+  /// A byte reader that enforces this format's bounds and throws `MessageCodecError`.
   private struct Reader {
     private var reader: ByteReader
 

@@ -1,9 +1,9 @@
 public import Base
 
-/// What a leader knows of one peer's log.
+/// The leader's view of the replication progress of one peer.
 ///
 /// ```
-///            accepted                    needs what the log lacks
+///            accepted                    needs compacted entries
 ///   probe ------------> replicate        (from either) ------> snapshot
 ///     ^                     |                                     |
 ///     +----- rejected, -----+          installed, failed or       |
@@ -11,27 +11,28 @@ public import Base
 /// ```
 struct Progress {
   enum Phase: Hashable {
-    /// Where the logs agree is unknown: one append at a time. Paused: one is under way.
+    /// The leader is searching for the last matching entry, and sends one append at a time.
+    /// `isPaused` means that an append is in flight.
     case probe(isPaused: Bool)
-    /// Appends follow one another without waiting.
+    /// The leader pipelines appends without waiting for responses.
     case replicate
-    /// A snapshot that ends here is on its way: no appends.
+    /// This snapshot is being transferred to the peer, so no appends are sent.
     case snapshot(SnapshotMetadata)
   }
 
   let id: NodeID
-  /// Durable at the peer and equal to the leader's log up to here. Less than `next`.
+  /// The highest index that is durable on the peer and matches the leader's log. Less than `next`.
   private(set) var match: LogIndex
   /// The first index of the next append.
   private(set) var next: LogIndex
   private(set) var phase = Phase.probe(isPaused: false)
-  /// Empty unless replicating.
+  /// The unacknowledged appends. Empty unless the phase is `replicate`.
   private(set) var inflights = Inflights()
-  /// The commit index last told to the peer.
+  /// The highest commit index sent to the peer.
   private(set) var sentCommit = LogIndex.zero
-  /// Heard from since the last check of the quorum.
+  /// Whether the peer has responded since the last quorum check.
   var isActive: Bool
-  /// The newest read round that the peer confirmed.
+  /// The latest read round that the peer confirmed.
   var readRound: UInt64 = 0
 
   init(id: NodeID, next: LogIndex, isActive: Bool) {
@@ -41,7 +42,7 @@ struct Progress {
     match = .zero
   }
 
-  /// Whether an append may leave now, given the bound of bytes under way.
+  /// Returns whether an append may be sent now, given the limit on in-flight bytes.
   func canSend(inflightBytesMax: Int) -> Bool {
     switch phase {
     case .probe(let isPaused): !isPaused
@@ -69,7 +70,7 @@ struct Progress {
     sentCommit = max(sentCommit, commit)
   }
 
-  /// The peer holds everything up to `index`. Says whether that was news.
+  /// Records that the peer has all entries up to `index`. Returns whether `match` advanced.
   mutating func handleAccepted(through index: LogIndex, base: LogIndex) -> Bool {
     let didAdvance = index > match
     match = max(match, index)
@@ -80,13 +81,14 @@ struct Progress {
     case .replicate:
       inflights.acknowledge(through: index)
     case .snapshot:
-      // It caught up by other means.
+      // The peer caught up without the snapshot.
       if match >= base { becomeReplicate() }
     }
     return didAdvance
   }
 
-  /// The peer did not hold `rejected`, and the logs may agree at `hint`. False: an old message.
+  /// Records that the peer rejected the append after index `rejected`, and that the logs may match
+  /// at `hint`. Returns false if the rejection is stale.
   mutating func rejected(at rejected: LogIndex, hint: LogIndex) -> Bool {
     switch phase {
     case .replicate:
@@ -103,12 +105,13 @@ struct Progress {
     }
   }
 
-  /// The peer lives, so a lost probe may be repeated.
+  /// Allows a lost probe to be resent, after the peer has responded to a heartbeat.
   mutating func resumeProbe() {
     if case .probe = phase { phase = .probe(isPaused: false) }
   }
 
-  /// What was under way is lost or no longer known. Paused: try again when the peer shows life.
+  /// Switches to probing and forgets the in-flight messages. If `isPaused`, the next probe waits
+  /// until the peer responds.
   mutating func becomeProbe(isPaused: Bool = false) {
     switch phase {
     case .probe: break
@@ -135,7 +138,7 @@ struct Progress {
   }
 }
 
-/// One peer as its leader sees it, for metrics and the status of members.
+/// A summary of one peer's replication progress, for metrics and member status.
 public struct PeerProgress: Hashable, Sendable {
   public let id: NodeID
   public let match: LogIndex
@@ -143,6 +146,6 @@ public struct PeerProgress: Hashable, Sendable {
   /// Payload bytes sent and not yet accepted.
   public let inflightBytes: Int
   public let isReceivingSnapshot: Bool
-  /// Heard from within the last election time.
+  /// Whether the peer has responded within the last election timeout.
   public let isActive: Bool
 }

@@ -1,15 +1,16 @@
 public import Base
 
-/// What a majority of voters, or of both halves during joint consensus, agrees on (thesis §4.3).
+/// Quorum calculations. A quorum is a majority of the voters, or during joint consensus a majority
+/// of both the incoming and the outgoing voters (thesis §4.3).
 public enum Quorum {
   public enum Outcome: Hashable, Sendable {
     case won
     case lost
-    /// Votes that could decide it are missing.
+    /// The missing votes can still decide the election.
     case pending
   }
 
-  /// The greatest index that a majority of each half has reached; zero where nobody votes.
+  /// Returns the highest index that a quorum has reached, or zero if there are no voters.
   public static func committedIndex(
     of configuration: ClusterConfiguration, match: (NodeID) -> LogIndex
   ) -> LogIndex {
@@ -19,7 +20,7 @@ public enum Quorum {
     return min(incoming, majorityIndex(of: configuration.outgoing, match: match))
   }
 
-  /// Whether an election with these votes is decided; nil is a vote not yet known.
+  /// Returns the outcome of an election. `vote` returns nil for a voter that has not responded.
   public static func outcome(
     of configuration: ClusterConfiguration, vote: (NodeID) -> Bool?
   ) -> Outcome {
@@ -31,7 +32,7 @@ public enum Quorum {
     return incoming == .won && outgoing == .won ? .won : .pending
   }
 
-  /// Quadratic in the voters, who are few: it allocates nothing, and every acknowledgement asks it.
+  /// Runs for every acknowledgement, so it avoids allocation. It is quadratic, but voters are few.
   private static func majorityIndex(
     of voters: [NodeID], match: (NodeID) -> LogIndex
   ) -> LogIndex {

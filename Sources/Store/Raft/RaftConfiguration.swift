@@ -1,24 +1,26 @@
 public import Base
 
-/// What one Raft node is started with. Times are counted in ticks, which the owner delivers.
+/// The settings of a Raft node. Times are measured in ticks, which the application delivers.
 public struct RaftConfiguration: Sendable {
   public var id: NodeID
-  /// A follower that hears no leader for this many ticks, or up to twice as many, campaigns.
+  /// The minimum election timeout. A follower starts an election after between one and two times
+  /// this many ticks without a message from a leader.
   public var electionTicks: Int
   public var heartbeatTicks: Int
-  /// Seeds the election jitter and the names of forwarded reads: another one at every start, so
-  /// that an answer meant for an earlier life is not taken for one of this.
+  /// The seed for the election jitter and the IDs of forwarded reads. It must differ at each start,
+  /// so that a response to a previous process is not mistaken for a current one.
   public var seed: UInt64
-  /// Entries of one append message hold at most this many payload bytes, but at least one entry.
+  /// The maximum payload size of an append message. A single larger entry is still sent.
   public var appendBytesMax: Int
-  /// Payload bytes sent to one follower and not yet accepted: bandwidth times round-trip time.
-  /// 16 MiB carry 160 MB/s over a round trip of 100 ms.
+  /// The maximum unacknowledged payload bytes per follower, which should cover bandwidth times
+  /// round-trip time. 16 MiB sustains 160 MB/s at a round-trip time of 100 ms.
   public var inflightBytesMax: Int
-  /// Payload bytes proposed and not yet committed; a proposal beyond is refused.
+  /// The maximum uncommitted payload bytes. Further proposals are rejected.
   public var uncommittedBytesMax: Int
-  /// Bytes of compacted entries that stay for slow followers, which then need no snapshot.
+  /// The bytes of log entries retained after compaction, so that slow followers need no snapshot.
   public var logTailBytesMax: Int
-  /// While a leader knows of a follower that lacks compacted entries, so many bytes of them stay.
+  /// The bytes of log entries that a leader retains after compaction if a follower still needs
+  /// them.
   public var logCatchUpBytesMax: Int
   public var plantedBug: RaftPlantedBug?
 
@@ -42,15 +44,14 @@ public struct RaftConfiguration: Sendable {
   }
 }
 
-/// What a node knows when it starts: from its disk, or from the cluster's first configuration.
+/// The initial state of a node, read from disk or built from the cluster's initial configuration.
 public struct RecoveredState: Sendable {
   public var hardState: HardState
-  /// The state machine's snapshot that the log follows; `.zero` and the first configuration at
-  /// birth.
+  /// The snapshot that precedes the log. In a new cluster, `.zero` and the initial configuration.
   public var snapshot: SnapshotMetadata
-  /// The entries after the snapshot, without a gap, all durable.
+  /// The consecutive, durable entries after the snapshot.
   public var entries: [Entry]
-  /// Entries up to here are known to be committed; nothing is lost where this is too low.
+  /// A lower bound of the commit index. A value that is too low is safe.
   public var committed: LogIndex
 
   public init(

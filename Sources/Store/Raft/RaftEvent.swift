@@ -1,61 +1,62 @@
 public import Base
 
-/// What can happen to a Raft node.
+/// An input to a Raft node.
 public enum RaftEvent: Sendable {
   /// One tick of time has passed (`--heartbeat-interval`, 100 ms by default).
   case tick
-  /// From the peer that `from` names, which the transport has authenticated.
+  /// A message from a peer. The transport has authenticated its `from` field.
   case received(Message)
-  /// Start an election now, by a pre-vote: a sole voter leads as soon as its vote is stored.
+  /// Starts an election now, with a pre-vote. A sole voter becomes leader once its vote is durable.
   case campaign
-  /// A linearizable read begins: answered by `.readReady` or `.readFailed`.
+  /// Starts a linearizable read, which results in `.readReady` or `.readFailed`.
   case read(ReadContext)
-  /// Every store effect up to this one is durable.
+  /// All persist requests up to this sequence number are durable.
   case persisted(PersistSequence)
-  /// The owner can rebuild the state up to here without these entries: the log drops them but for a
-  /// tail, and this is the snapshot that peers too far behind are sent.
+  /// The application can restore its state up to this index without the log. The node discards
+  /// those entries, except for a tail, and sends this snapshot to peers that are too far behind.
   case compacted(through: LogIndex)
-  /// The owner has durably replaced its state by this snapshot, in answer to `.installSnapshot`.
+  /// The application has durably replaced its state with this snapshot, after `.installSnapshot`.
   case snapshotInstalled(SnapshotMetadata)
-  /// The owner gave up on the snapshot that `.installSnapshot` asked for; the leader offers anew.
+  /// The application abandoned the snapshot of `.installSnapshot`. The leader will offer it again.
   case snapshotRejected
-  /// The owner gave up on a snapshot transfer that `.sendSnapshot` asked for.
+  /// The application abandoned the snapshot transfer of `.sendSnapshot`.
   case snapshotFailed(to: NodeID)
-  /// The connection to a peer broke: a follower of that leader starts a pre-vote at once.
+  /// The connection to a peer broke. If the peer is its leader, a follower starts a pre-vote
+  /// immediately.
   case disconnected(NodeID)
   case transferLeadership(to: NodeID)
 }
 
-/// What a Raft node wants done, in order.
+/// An action that the application must perform for a Raft node. Effects are ordered.
 public enum RaftEffect: Hashable, Sendable {
-  /// Make durable, then say `.stored(sequence)`. Stores complete in order; a later one may
-  /// overwrite entries of an earlier one from its first entry's index on.
+  /// Write the request to disk, then deliver `.stored(sequence)`. Requests must complete in order.
+  /// A later request may overwrite earlier entries, starting at the index of its first entry.
   case persist(PersistRequest)
-  /// May leave at once: it promises nothing that is not durable. (A leader's appends: thesis
-  /// §10.2.1.)
+  /// Send the message immediately. It does not depend on pending writes (for a leader's appends,
+  /// see thesis §10.2.1).
   case send(Message)
-  /// May leave only once every store effect before it is durable: votes, accepted appends.
+  /// Send the message after all earlier persist requests are durable. Used for votes and append
+  /// acknowledgements.
   case sendAfterPersist(Message)
-  /// Entries up to this index are committed: apply them in order.
+  /// Entries up to this index are committed. Apply them in order.
   case committed(LogIndex)
   case roleChanged(RoleChange)
-  /// State at this index or later answers the read linearizably, once it is applied.
+  /// The read can be served linearizably once the log is applied up to this index.
   case readReady(ReadContext, LogIndex)
-  /// No leader, or leadership changed: begin the read again.
+  /// There is no leader, or the leader changed. Retry the read.
   case readFailed(ReadContext)
-  /// The peer needs a state snapshot: transfer this one or a newer one, or answer
-  /// `.snapshotFailed`.
+  /// Transfer this snapshot or a newer one to the peer, or deliver `.snapshotFailed`.
   case sendSnapshot(SnapshotMetadata, to: NodeID)
-  /// The leader offers this snapshot: receive it or a newer one, make it durable, answer
-  /// `.snapshotInstalled` or `.snapshotRejected`. Replaces an offer that is still under way.
+  /// Receive and persist this snapshot or a newer one from the leader, then deliver
+  /// `.snapshotInstalled` or `.snapshotRejected`. This replaces an offer that is still in progress.
   case installSnapshot(SnapshotMetadata, from: NodeID)
 }
 
 public struct PersistRequest: Hashable, Sendable {
   public let sequence: PersistSequence
-  /// nil: unchanged.
+  /// The new hard state, or nil if it is unchanged.
   public let hardState: HardState?
-  /// Consecutive; may overwrite earlier ones from the first one's index on. May be empty.
+  /// Consecutive entries, possibly none. They overwrite the log from the first entry's index on.
   public let entries: [Entry]
 
   public init(sequence: PersistSequence, hardState: HardState?, entries: [Entry]) {
@@ -75,7 +76,7 @@ public enum Role: Hashable, Sendable {
 public struct RoleChange: Hashable, Sendable {
   public let role: Role
   public let term: Term
-  /// nil: none known in this term.
+  /// The leader of this term, or nil if it is unknown.
   public let leader: NodeID?
 
   public init(role: Role, term: Term, leader: NodeID?) {
@@ -85,15 +86,15 @@ public struct RoleChange: Hashable, Sendable {
   }
 }
 
-/// Why a proposal was not appended. Nothing of it was.
+/// The reason why a proposal was rejected. Nothing was appended to the log.
 public enum ProposalError: Error, Hashable, Sendable {
-  /// `leader`: where to send it instead, if known.
+  /// This node is not the leader. `leader` is the node to forward the proposal to, if known.
   case notLeader(leader: NodeID?)
-  /// Too many bytes await commitment.
+  /// The uncommitted entries have reached their size limit.
   case tooManyUncommittedBytes
-  /// A transfer of leadership is under way.
+  /// A leadership transfer is in progress.
   case transferring
-  /// A change of the configuration is under way, or none may begin before this leader's first entry
-  /// is committed (thesis §4.1).
+  /// A configuration change is in progress, or this leader has not yet committed its first entry
+  /// (thesis §4.1).
   case configurationPending
 }

@@ -1,23 +1,24 @@
 import Base
 
-/// The entries that a node holds in memory, and how much of them is durable (Raft §5.3).
+/// The in-memory Raft log, which also tracks how much of it is durable (Raft §5.3).
 ///
-/// Invariants: indexes are consecutive behind `base`; terms never decrease; `durableIndex` is at least
-/// `base` and at most `last`.
+/// Invariants: indexes are consecutive after `base`; terms never decrease; `durableIndex` is at
+/// least `base` and at most `last`.
 struct RaftLog {
-  /// The newest entry that was dropped: the state machine's snapshot covers it.
+  /// The last compacted entry. The state machine's snapshot covers it.
   private(set) var base: EntryID
-  /// Everything up to here survives a crash.
+  /// The highest index that has been persisted.
   private(set) var durableIndex: LogIndex
-  /// Configurations in force from their index on, ascending; the first stands at or below `base`.
+  /// The configurations, by ascending index at which they take effect. The first is at or before
+  /// `base`.
   private(set) var configurations: [IndexedConfiguration]
 
-  /// `storage[head...]` are the entries behind `base`; slots before `head` are dropped in bulk.
+  /// `storage[head...]` are the entries after `base`. The slots before `head` are removed in bulk.
   private var storage: [Entry] = []
   private var head = 0
-  /// Store effects with entries that are not yet acknowledged, with the last index that each will
-  /// make durable. An overwrite lowers those before it: their acknowledgement must not count for
-  /// entries that have come in their place, even if equal ones come back later.
+  /// The unacknowledged persist requests with entries, and the last index that each makes durable.
+  /// Truncation lowers these indexes, because an acknowledgement must not count for entries that
+  /// were appended after its request, even if they equal the truncated ones.
   private var pendingPersists = Deque<(sequence: PersistSequence, last: LogIndex)>()
 
   struct IndexedConfiguration {
@@ -25,11 +26,12 @@ struct RaftLog {
     let configuration: ClusterConfiguration
   }
 
-  /// What one entry costs in memory beside its payload, in bytes.
+  /// The memory used by one entry in addition to its payload, in bytes.
   static let entryOverheadBytes = 64
 
-  /// Entries whose terms fall behind the snapshot's are what a crash left of a log that the
-  /// snapshot replaced: a committed entry has no follower of a lesser term, so they are dropped.
+  /// Creates the log from the recovered state. Entries with a lower term than the snapshot are
+  /// discarded: they cannot follow a committed entry, so a crash left them from a log that the
+  /// snapshot replaced.
   init(recovered: RecoveredState) {
     base = recovered.snapshot.last
     configurations = [
@@ -48,7 +50,7 @@ struct RaftLog {
   var configuration: ClusterConfiguration { configurations[configurations.count - 1].configuration }
   var configurationIndex: LogIndex { configurations[configurations.count - 1].index }
 
-  /// The term at an index, or nil where the log does not hold it.
+  /// Returns the term at an index, or nil if the index is outside the log.
   func term(at index: LogIndex) -> Term? {
     if index == base.index { return base.term }
     guard index > base.index, index <= last.index else { return nil }
@@ -57,12 +59,12 @@ struct RaftLog {
 
   func contains(_ id: EntryID) -> Bool { term(at: id.index) == id.term }
 
-  /// The entry at an index behind `base`, at most `last`.
+  /// The entry at an index that is after `base` and at most `last`.
   subscript(index: LogIndex) -> Entry {
     storage[head + Int(index.value - base.index.value) - 1]
   }
 
-  /// Entries `from...through`, both held; empty where `from` is behind `through`.
+  /// Returns the entries `from...through`, which must be in the log. Empty if `from > through`.
   func entries(from: LogIndex, through: LogIndex) -> [Entry] {
     guard from <= through else { return [] }
     precondition(from > base.index && through <= last.index, "entries outside the log")
@@ -70,8 +72,8 @@ struct RaftLog {
     return Array(storage[start...start + Int(through.value - from.value)])
   }
 
-  /// The last index of a run from `from` on whose payloads stay within `bytesMax`, but at least one
-  /// entry; nil where there is none.
+  /// Returns the last index and payload size of the longest batch that starts at `from` and fits in
+  /// `bytesMax`. A batch has at least one entry. Returns nil if `from` is after the last entry.
   func batch(from: LogIndex, bytesMax: Int) -> (through: LogIndex, bytes: Int)? {
     guard from <= last.index else { return nil }
     var index = from
@@ -85,8 +87,9 @@ struct RaftLog {
     return (index, bytes)
   }
 
-  /// The greatest index at or below `index` whose term is at most `term`: where two logs may first
-  /// agree. Skips a whole term at a time (Raft §5.3, "the protocol can be optimized").
+  /// Returns the last entry at or before `index` whose term is at most `term`, which is the last
+  /// point at which two logs may match. This skips an entire term per round trip (Raft §5.3, "the
+  /// protocol can be optimized").
   func conflictHint(index: LogIndex, term: Term) -> EntryID {
     var index = min(index, last.index)
     while index > base.index {
@@ -97,23 +100,23 @@ struct RaftLog {
     return base
   }
 
-  /// Appends behind `last`; terms and indexes follow on.
+  /// Appends entries, which must directly follow `last`.
   mutating func append(_ entries: [Entry]) {
     guard let first = entries.first else { return }
     precondition(first.index == last.index.next, "entries do not follow the log")
-    // A payload of its own size: a slice would hold all that was read from a socket with it.
+    // Copy each payload, because a slice would retain the entire socket buffer that it came from.
     for entry in entries {
       storage.append(
         Entry(id: entry.id, kind: entry.kind, payload: Bytes(entry.payload.array)))
     }
     for entry in entries where entry.kind == .configuration {
-      // Undecodable ones are refused where they enter: on the wire and when proposed.
+      // Malformed configurations are already rejected when they are received or proposed.
       guard let configuration = ClusterConfiguration(decoding: entry.payload) else { continue }
       configurations.append(IndexedConfiguration(index: entry.index, configuration: configuration))
     }
   }
 
-  /// Drops everything from `index` on, which is behind `base` (Raft §5.3: conflicting entries).
+  /// Removes the conflicting entries from `index` on, which must be after `base` (Raft §5.3).
   mutating func truncate(from index: LogIndex) {
     precondition(index > base.index, "truncation of what a snapshot covers")
     let lastRetained = LogIndex(index.value - 1)
@@ -123,8 +126,8 @@ struct RaftLog {
     while configurations.count > 1, configurationIndex >= index { configurations.removeLast() }
   }
 
-  /// Drops entries up to `index`, but keeps as many before it as fit into `tailBytesMax`, and of
-  /// those behind `minMatch`, which some follower lacks, as many as fit into `catchUpBytesMax`.
+  /// Discards the entries up to `index`, except for a tail of `tailBytesMax`. Entries after
+  /// `minMatch`, which a follower still needs, are retained up to `catchUpBytesMax`.
   mutating func compact(
     through index: LogIndex, tailBytesMax: Int, catchUpAfter minMatch: LogIndex,
     catchUpBytesMax: Int
@@ -156,7 +159,8 @@ struct RaftLog {
     configurations.removeFirst(current)
   }
 
-  /// The state was replaced by a snapshot. Entries behind it stay if they follow it.
+  /// Restarts the log at an installed snapshot. Later entries are kept if the log contains the
+  /// snapshot's last entry.
   mutating func install(_ snapshot: SnapshotMetadata) {
     if contains(snapshot.last) {
       durableIndex = max(durableIndex, snapshot.last.index)
@@ -173,12 +177,12 @@ struct RaftLog {
     clampPendingPersists(to: base.index)
   }
 
-  /// A store effect that ends with the log's last entry is on its way.
+  /// Records a persist request that ends with the log's last entry.
   mutating func persistStarted(_ sequence: PersistSequence) {
     pendingPersists.append((sequence, last.index))
   }
 
-  /// All stores up to `sequence` are durable.
+  /// Records that all persist requests up to `sequence` are durable.
   mutating func persisted(_ sequence: PersistSequence) {
     while let first = pendingPersists.first, first.sequence <= sequence {
       durableIndex = max(durableIndex, first.last)
@@ -192,7 +196,7 @@ struct RaftLog {
     }
   }
 
-  /// Whether the configuration in force at `index`, or any later one, gives a node a vote.
+  /// Returns whether a node is a voter in the configuration at `index` or in any later one.
   func isVoter(_ node: NodeID, since index: LogIndex) -> Bool {
     for indexed in configurations.reversed() {
       if indexed.configuration.isVoter(node) { return true }
@@ -201,7 +205,7 @@ struct RaftLog {
     return false
   }
 
-  /// The configuration in force at an index from `base` on.
+  /// Returns the configuration in effect at an index, which must be at least `base`.
   func configuration(at index: LogIndex) -> ClusterConfiguration {
     let indexed = configurations.last { $0.index <= index } ?? configurations[0]
     return indexed.configuration

@@ -1,14 +1,15 @@
 public import Base
 
 extension RaftNode {
-  /// Whether this node may lead: a voter whose state is not being replaced. One that only the
-  /// newest, uncommitted configuration removes may be the only one that can commit it, so it still
-  /// campaigns (thesis §4.2.2).
+  /// Whether this node may become leader: it is a voter and is not installing a snapshot. A node
+  /// that only an uncommitted configuration removes still campaigns, because it may be the only one
+  /// that can commit that configuration (thesis §4.2.2).
   var isPromotable: Bool {
     pendingSnapshot == nil && log.isVoter(id, since: commitIndex)
   }
 
-  /// A pre-vote asks whether an election could be won, and changes no term (thesis §9.6).
+  /// Starts a pre-vote, which checks whether an election could be won without changing the term
+  /// (thesis §9.6).
   mutating func startPreVote(into effects: inout [RaftEffect]) {
     guard isPromotable else {
       resetElectionTimer()
@@ -25,7 +26,7 @@ extension RaftNode {
     tally(vote: true, of: id, into: &effects)
   }
 
-  /// Raft §5.2: increments its term, votes for itself, asks the others.
+  /// Increments the term, votes for this node and requests the other votes (Raft §5.2).
   mutating func startElection(isTransfer: Bool, into effects: inout [RaftEffect]) {
     guard isPromotable else { return }
     hardState = HardState(term: hardState.term.next, vote: id)
@@ -41,7 +42,7 @@ extension RaftNode {
     }
   }
 
-  /// The own vote counts like any other: once a restart could not forget it.
+  /// Counts this node's vote for itself once it is durable, so that a restart cannot lose it.
   mutating func countOwnVoteIfPersisted(into effects: inout [RaftEffect]) {
     guard case .candidate(var campaign) = state, let sequence = campaign.ownVotePersist,
       sequence <= lastPersistCompleted
@@ -52,7 +53,8 @@ extension RaftNode {
     tally(vote: true, of: id, into: &effects)
   }
 
-  /// Records one vote for the election or pre-vote under way, and acts where that decides it.
+  /// Records a vote in the current election or pre-vote, and changes role if it decides the
+  /// outcome.
   private mutating func tally(
     vote isGranted: Bool, of voter: NodeID, into effects: inout [RaftEffect]
   ) {
@@ -69,7 +71,7 @@ extension RaftNode {
       campaign.record(voter, isGranted: isGranted)
       state = .candidate(campaign)
       switch Quorum.outcome(of: log.configuration, vote: campaign.vote(of:)) {
-      // A majority without the own vote would do, but a leader stands by its own durable vote.
+      // Even with a majority of other votes, wait until this node's own vote is durable.
       case .won where campaign.ownVotePersist == nil: becomeLeader(into: &effects)
       case .won, .pending: break
       case .lost: becomeFollower(term: hardState.term, leader: nil, into: &effects)
@@ -95,13 +97,15 @@ extension RaftNode {
     state = .leader(leaderState)
     electionElapsed = 0
     reportRoleChange(into: &effects)
-    // Raft §8: a no-op commits what earlier terms left, which §5.4.2 forbids to count directly.
+    // An empty entry commits the entries of earlier terms (Raft §8), which must not be committed by
+    // counting replicas (§5.4.2).
     _ = appendAsLeader(Bytes(), kind: .empty, into: &effects)
   }
 
   // MARK: - Messages
 
-  /// Grants at most one vote per term, to a candidate whose log is at least as new (Raft §5.4.1).
+  /// Grants at most one vote per term, to a candidate whose log is at least as up to date (Raft
+  /// §5.4.1).
   mutating func receiveVote(
     from candidate: NodeID, last: EntryID, into effects: inout [RaftEffect]
   ) {
@@ -127,7 +131,8 @@ extension RaftNode {
       return
     }
     send(.preVoteResponse(granted: true), to: candidate, term: term, into: &effects)
-    // Two that lost the same leader at once would split the vote: the lesser one makes room.
+    // Two nodes that lose their leader at the same time would split the vote. The one with the
+    // older log, or else the higher ID, withdraws.
     if role == .preCandidate, term == hardState.term.next, last != log.last || candidate < id {
       becomeFollower(term: hardState.term, leader: nil, into: &effects)
     }
@@ -152,8 +157,8 @@ extension RaftNode {
     tally(vote: isGranted, of: voter, into: &effects)
   }
 
-  /// A leader was heard within the shortest election time, or this node is one: no election is
-  /// helped along then (thesis §4.2.3, §9.6).
+  /// Whether this node is the leader, or received a message from one within the minimum election
+  /// timeout. If so, it rejects elections (thesis §4.2.3, §9.6).
   var isInLeaderLease: Bool {
     role == .leader || (leader != nil && electionElapsed < settings.electionTicks)
   }
@@ -165,19 +170,19 @@ extension RaftNode {
 }
 
 extension ClusterConfiguration {
-  /// Votes in either half.
+  /// Returns whether the node is an incoming or outgoing voter.
   public func isVoter(_ node: NodeID) -> Bool {
     voters.contains(node) || outgoing.contains(node)
   }
 
   public var isJoint: Bool { !outgoing.isEmpty }
 
-  /// The voters of both halves, ascending, each once.
+  /// The incoming and outgoing voters, sorted and without duplicates.
   public var allVoters: [NodeID] {
     outgoing.isEmpty ? voters : Set(voters + outgoing).sorted()
   }
 
-  /// Voters of both halves and learners, ascending, each once.
+  /// All voters and learners, sorted and without duplicates.
   public var members: [NodeID] {
     outgoing.isEmpty && learners.isEmpty ? voters : Set(voters + outgoing + learners).sorted()
   }

@@ -1,9 +1,9 @@
 import Base
 
 extension RaftNode {
-  /// Begins a change to `target`'s voters and learners at the leader. A change of voters passes
-  /// through joint consensus (Raft §6), which the leader leaves by itself once it is committed.
-  /// Throws where nothing was appended. Traps on an empty set of voters or an unfinished joint one.
+  /// Starts a change to the voters and learners of `target`. A change of voters uses joint
+  /// consensus (Raft §6), which the leader leaves automatically once it is committed. Throws if
+  /// nothing was appended. Traps if `target` has no voters or is joint.
   public mutating func proposeConfiguration(
     _ target: ClusterConfiguration, into effects: inout [RaftEffect]
   ) throws(ProposalError) -> EntryID {
@@ -22,7 +22,8 @@ extension RaftNode {
     return appendAsLeader(newConfiguration.encoded(), kind: .configuration, into: &effects)
   }
 
-  /// A configuration is in force as soon as it is in the log (Raft §6): peers come and go.
+  /// Updates the tracked peers, because a configuration takes effect as soon as it is appended
+  /// (Raft §6).
   mutating func configurationAppended() {
     let oldProgress = leadership.progress
     leadership.progress = log.configuration.members.filter { $0 != id }.map { peer in
@@ -34,8 +35,8 @@ extension RaftNode {
     }
   }
 
-  /// The commit index moved: leaves a joint configuration that it passed, or the office where the
-  /// configuration that it passed has no vote for this node (Raft §6).
+  /// Once the latest configuration is committed, leaves joint consensus, or steps down if this node
+  /// is no longer a voter (Raft §6).
   mutating func configurationCommitted(into effects: inout [RaftEffect]) {
     guard role == .leader, log.configurationIndex <= commitIndex else { return }
     let current = log.configuration

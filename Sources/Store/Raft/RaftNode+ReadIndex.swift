@@ -1,7 +1,8 @@
 import Base
 
 extension RaftNode {
-  /// A linearizable read begins: at the leader by a round of its own, elsewhere by asking it.
+  /// Starts a linearizable read. The leader adds it to a read round, and a follower forwards it to
+  /// the leader.
   mutating func read(_ context: ReadContext, into effects: inout [RaftEffect]) {
     if settings.plantedBug.is(.readWithoutQuorum) && hasCommittedInTerm
       || settings.plantedBug.is(.readAtFollower) && role == .follower && leader != nil
@@ -55,8 +56,8 @@ extension RaftNode {
     effects.append(index.map { .readReady(read.context, $0) } ?? .readFailed(read.context))
   }
 
-  /// Begins a round for the reads that wait, if this leader knows what is committed (thesis §6.4,
-  /// step 1: an entry of its own term).
+  /// Starts a round for the waiting reads, if this leader has committed an entry of its own term
+  /// (thesis §6.4, step 1).
   mutating func startReadRound(into effects: inout [RaftEffect]) {
     let isLeaderSettled = hasCommittedInTerm || settings.plantedBug.is(.readBeforeFirstCommit)
     guard isLeaderSettled, leadership.readRounds.startRound(at: commitIndex) else { return }
@@ -64,7 +65,7 @@ extension RaftNode {
     confirmReads(into: &effects)
   }
 
-  /// Answers the rounds that a quorum confirmed, oldest first.
+  /// Completes the reads of the rounds that a quorum has confirmed, oldest first.
   mutating func confirmReads(into effects: inout [RaftEffect]) {
     let leaderState = leadership
     let confirmedRound = Quorum.committedIndex(of: log.configuration) { voter in
@@ -89,7 +90,7 @@ extension RaftNode {
     if didConfirm { startReadRound(into: &effects) }
   }
 
-  /// Forwarded reads whose question or answer was lost.
+  /// Fails the forwarded reads whose request or response was lost.
   mutating func expireForwardedReads(into effects: inout [RaftEffect]) {
     guard case .follower(var followerState) = state, !followerState.reads.isEmpty else { return }
     state = .inMutation
@@ -100,7 +101,7 @@ extension RaftNode {
     for read in expired { effects.append(.readFailed(read.context)) }
   }
 
-  /// Reads that a change of role or leader leaves without an answer, in order of arrival.
+  /// Returns the pending reads in order of arrival, so that a role or leader change can fail them.
   mutating func removePendingReads() -> [ReadRounds.Origin] {
     switch state {
     case .follower(let followerState): followerState.reads.map { .local($0.context) }

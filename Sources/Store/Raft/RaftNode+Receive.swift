@@ -1,7 +1,8 @@
 import Base
 
 extension RaftNode {
-  /// Raft §5.1: a later term makes a follower, an earlier one is refused; then by kind.
+  /// Handles a message from a peer. A higher term makes this node a follower, and a lower term is
+  /// rejected (Raft §5.1).
   mutating func receive(_ message: Message, into effects: inout [RaftEffect]) {
     guard message.to == id, message.from != id else { return }
     if message.term > hardState.term {
@@ -32,17 +33,18 @@ extension RaftNode {
     }
   }
 
-  /// Follows a message into its later term. False: the message ends here.
+  /// Adopts the higher term of a message if necessary. Returns false if the message must be
+  /// ignored.
   private mutating func handleHigherTerm(_ message: Message, into effects: inout [RaftEffect])
     -> Bool
   {
     var sender: NodeID?
     switch message.body {
     case .preVote, .preVoteResponse(granted: true):
-      // They name a term that nobody entered yet.
+      // These messages carry a term that no node has started yet.
       return true
     case .vote(_, let isTransfer):
-      // Thesis §4.2.3: a member that was removed must not disturb those that hear their leader.
+      // A removed member must not disrupt nodes that have an active leader (thesis §4.2.3).
       if isInLeaderLease, !isTransfer { return false }
     case .append, .commit, .heartbeat, .snapshot, .timeoutNow:
       sender = message.from
@@ -57,7 +59,7 @@ extension RaftNode {
   private mutating func rejectStaleMessage(_ message: Message, into effects: inout [RaftEffect]) {
     switch message.body {
     case .append, .commit, .heartbeat, .snapshot:
-      // Tells a leader that was cut off of the term that went on without it.
+      // The response carries the current term, which makes a stale leader step down.
       send(.heartbeatResponse(read: 0), to: message.from, into: &effects)
     case .preVote:
       send(.preVoteResponse(granted: false), to: message.from, into: &effects)
@@ -72,7 +74,7 @@ extension RaftNode {
   private mutating func receiveFromLeader(
     _ message: Message, into effects: inout [RaftEffect]
   ) {
-    // Two leaders of one term cannot be (Raft §5.2): such a message is forged or damaged.
+    // A term has at most one leader (Raft §5.2), so such a message is forged or corrupt.
     if role == .leader { return }
     if leader == nil {
       becomeFollower(term: hardState.term, leader: message.from, into: &effects)
@@ -103,7 +105,8 @@ extension RaftNode {
     leadership.progress[position].isActive = true
     switch message.body {
     case .appendAccepted(let match):
-      // No node accepted what this leader does not hold: damaged or forged.
+      // A follower cannot accept entries that this leader lacks, so such a message is forged or
+      // corrupt.
       guard match <= log.last.index else { return }
       handleAppendAccepted(at: position, match: match, into: &effects)
     case .appendRejected(let rejected, let hint):

@@ -11,7 +11,8 @@ extension RaftNode {
     log.append(entries)
     if kind == .configuration { configurationAppended() }
     leadership.uncommittedBytes += payload.count
-    // To the followers first: the leader's own disk is one voter of several (thesis §10.2.1).
+    // Send to the followers first, so that they write in parallel with the leader's disk (thesis
+    // §10.2.1).
     for peerIndex in leadership.progress.indices { replicate(to: peerIndex, into: &effects) }
     persist(entries, into: &effects)
     return id
@@ -37,7 +38,8 @@ extension RaftNode {
     }
   }
 
-  /// Thesis §6.2: a leader that no quorum answers for an election time steps down.
+  /// Returns whether a quorum responded since the last check, and resets the activity flags. If
+  /// not, the leader steps down (thesis §6.2).
   private mutating func checkQuorum() -> Bool {
     let leaderState = leadership
     let outcome = Quorum.outcome(of: log.configuration) { voter in
@@ -68,7 +70,7 @@ extension RaftNode {
       replicate(to: peerIndex, into: &effects)
       probeForLostAppends(at: peerIndex, into: &effects)
     }
-    // A round that never began is not confirmed by whoever names it.
+    // Ignore a confirmation of a round that was never started.
     guard read <= leadership.readRounds.newest else { return }
     let confirmedRound = leadership.progress[peerIndex].readRound
     if read > confirmedRound {
@@ -81,7 +83,7 @@ extension RaftNode {
   /// carries its entries, which saves a round trip after an election.
   private static let probeBytesMax = 4 << 10
 
-  /// Sends what the peer lacks, as far as its window allows.
+  /// Sends the entries that the peer is missing, up to its in-flight limit.
   mutating func replicate(to peerIndex: Int, into effects: inout [RaftEffect]) {
     while leadership.progress[peerIndex].canSend(inflightBytesMax: settings.inflightBytesMax) {
       let next = leadership.progress[peerIndex].next
@@ -105,13 +107,13 @@ extension RaftNode {
     }
   }
 
-  /// An empty append behind everything sent: a peer that missed something refuses it. Once per
-  /// heartbeat, since messages may be lost without a connection's end.
+  /// Sends an empty append after the last sent entry, which the peer rejects if it missed an
+  /// earlier append. Runs once per heartbeat, because messages can be lost without a disconnect.
   private mutating func probeForLostAppends(at peerIndex: Int, into effects: inout [RaftEffect]) {
     guard case .replicate = leadership.progress[peerIndex].phase else { return }
     let previous = LogIndex(leadership.progress[peerIndex].next.value - 1)
     guard let term = log.term(at: previous) else {
-      // The log was compacted past what is under way.
+      // The log was compacted past the in-flight entries.
       offerSnapshot(to: peerIndex, into: &effects)
       return
     }
@@ -150,7 +152,8 @@ extension RaftNode {
     replicate(to: peerIndex, into: &effects)
   }
 
-  /// Raft §5.3, §5.4.2: an entry of this term that a quorum holds is committed, and all before it.
+  /// Commits the highest entry of this term that a quorum has, and all entries before it (Raft
+  /// §5.3, §5.4.2).
   mutating func advanceCommit(into effects: inout [RaftEffect]) {
     let leaderState = leadership
     let index = Quorum.committedIndex(of: log.configuration) { voter in
@@ -172,7 +175,8 @@ extension RaftNode {
     configurationCommitted(into: &effects)
   }
 
-  /// Followers apply as soon as they may, not at the next heartbeat.
+  /// Sends a new commit index immediately, so that the follower can apply before the next
+  /// heartbeat.
   private mutating func sendCommit(to peerIndex: Int, into effects: inout [RaftEffect]) {
     let index = min(commitIndex, leadership.progress[peerIndex].match)
     guard index > leadership.progress[peerIndex].sentCommit else { return }
@@ -204,14 +208,16 @@ extension RaftNode {
 
   // MARK: - Follower
 
-  /// Raft §5.3: refuses where the logs differ before the entries, drops what conflicts with them.
+  /// Handles AppendEntries: rejects it if the log lacks `previous`, and otherwise replaces
+  /// conflicting entries (Raft §5.3).
   mutating func receiveAppend(
     from leader: NodeID, previous: EntryID, entries: [Entry], commit: LogIndex,
     into effects: inout [RaftEffect]
   ) {
     guard isValidAppend(entries, previous) else { return }
     if previous.index < commitIndex {
-      // What is committed matches (Leader Completeness); the leader goes on from there.
+      // Committed entries always match (Leader Completeness), so the leader can continue from
+      // there.
       sendAfterPersist(.appendAccepted(match: commitIndex), to: leader, into: &effects)
       return
     }
@@ -229,7 +235,8 @@ extension RaftNode {
     }
     if let start = entries.firstIndex(where: { !log.contains($0.id) }) {
       let newEntries = start == 0 ? entries : Array(entries[start...])
-      // Entries behind the commit index only: those before it were shown to match above.
+      // This truncates only uncommitted entries, because `previous` is at or after the commit
+      // index.
       if newEntries[0].index <= log.last.index { log.truncate(from: newEntries[0].index) }
       log.append(newEntries)
       persist(newEntries, into: &effects)
@@ -242,7 +249,8 @@ extension RaftNode {
     self.commit(through: min(commit, match), into: &effects)
   }
 
-  /// Whether entries follow `previous` without a gap, by terms that never decrease, up to this one.
+  /// Returns whether the entries follow `previous` without a gap, with terms that never decrease
+  /// and do not exceed the current term.
   private func isValidAppend(_ entries: [Entry], _ previous: EntryID) -> Bool {
     var predecessor = previous
     for entry in entries {
@@ -256,7 +264,7 @@ extension RaftNode {
 }
 
 extension RaftNode {
-  /// What a leader knows of its peers, ascending; empty in any other role.
+  /// The replication progress of all peers, sorted by ID. Empty unless this node is the leader.
   public var progress: [PeerProgress] {
     guard case .leader(let leaderState) = state else { return [] }
     return leaderState.progress.map { peer in

@@ -3,11 +3,11 @@ import Base
 extension RaftNode {
   // MARK: - Leader
 
-  /// The peer needs entries that the log no longer holds (Raft §7).
+  /// Offers a snapshot to a peer that needs compacted entries (Raft §7).
   mutating func offerSnapshot(to peerIndex: Int, into effects: inout [RaftEffect]) {
     let progress = leadership.progress[peerIndex]
     guard progress.isActive else {
-      // A peer that is away would keep a transfer open for nothing.
+      // Do not start a transfer to a peer that is not responding.
       leadership.progress[peerIndex].becomeProbe(isPaused: true)
       return
     }
@@ -16,7 +16,8 @@ extension RaftNode {
     effects.append(.sendSnapshot(snapshot, to: progress.id))
   }
 
-  /// The offer may be lost, and the peer may have restarted; one that it knows is ignored.
+  /// Repeats the snapshot offers, because an offer may be lost or the peer may have restarted.
+  /// Peers ignore duplicates.
   mutating func resendSnapshotOffers(into effects: inout [RaftEffect]) {
     for peerIndex in leadership.progress.indices {
       let progress = leadership.progress[peerIndex]
@@ -37,7 +38,7 @@ extension RaftNode {
   mutating func receiveSnapshot(
     _ metadata: SnapshotMetadata, from leader: NodeID, into effects: inout [RaftEffect]
   ) {
-    // The log may hold all of it by now: then the state needs no replacement.
+    // If the log already contains the snapshot's last entry, the snapshot is not needed.
     if log.contains(metadata.last) { commit(through: metadata.last.index, into: &effects) }
     if metadata.last.index <= commitIndex {
       sendAfterPersist(.snapshotInstalled(match: commitIndex), to: leader, into: &effects)
@@ -49,7 +50,7 @@ extension RaftNode {
     effects.append(.installSnapshot(metadata, from: leader))
   }
 
-  /// The owner's state is the snapshot's now: the log goes on behind it.
+  /// Continues the log after a snapshot that the application has installed.
   mutating func handleSnapshotInstalled(
     _ metadata: SnapshotMetadata, into effects: inout [RaftEffect]
   ) {
@@ -65,7 +66,7 @@ extension RaftNode {
     }
   }
 
-  // MARK: - Both
+  // MARK: - Compaction
 
   mutating func compactLog(through index: LogIndex) {
     guard index > snapshot.last.index else { return }

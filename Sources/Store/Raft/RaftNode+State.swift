@@ -1,12 +1,12 @@
 import Base
 
-/// What is legal in one role only.
+/// The role of a Raft node, with the state that exists only in that role.
 enum RoleState {
   case follower(FollowerState)
   case preCandidate(Campaign)
   case candidate(Campaign)
   case leader(LeaderState)
-  /// A value was taken out to be changed in place.
+  /// A placeholder while the associated value is moved out to be modified in place.
   case inMutation
 
   var role: Role {
@@ -20,17 +20,17 @@ enum RoleState {
   }
 }
 
-/// A follower, and the reads that it asked its leader to confirm.
+/// The state of a follower: its leader, and the reads that it forwarded to the leader.
 struct FollowerState {
   struct ForwardedRead {
     let requestID: ReadContext
     let context: ReadContext
-    /// Ticks since it was sent.
+    /// The number of ticks since the read was sent.
     var elapsedTicks = 0
   }
 
   let leader: NodeID?
-  /// In order of arrival.
+  /// The pending forwarded reads, in order of arrival.
   var reads: [ForwardedRead] = []
 
   init(leader: NodeID?) {
@@ -38,13 +38,13 @@ struct FollowerState {
   }
 }
 
-/// Votes of one election or pre-vote.
+/// The votes of one election or pre-vote.
 struct Campaign {
-  /// Who answered, and what; one answer each.
+  /// The responses received, at most one per voter.
   var votes: [(voter: NodeID, isGranted: Bool)] = []
-  /// A leader asked for it.
+  /// Whether a leader requested this election to transfer leadership.
   let isTransfer: Bool
-  /// The store effect that makes the own vote durable; nil once it counts, and in a pre-vote.
+  /// The persist request for this node's own vote. Nil once the vote is counted, and in a pre-vote.
   var ownVotePersist: PersistSequence?
 
   init(isTransfer: Bool, ownVotePersist: PersistSequence? = nil) {
@@ -62,21 +62,22 @@ struct Campaign {
   }
 }
 
-/// A leader's term of office.
+/// The state of a leader during one term.
 struct LeaderState {
   struct Transfer {
     let target: NodeID
     var elapsed = 0
   }
 
-  /// The other members, voters and learners, ascending.
+  /// The progress of the other voters and learners, sorted by ID.
   var progress: [Progress]
-  /// The index of the empty entry that began the term: nothing counts as committed before it is.
+  /// The index of the term's first, empty entry. The commit index may be stale until it is
+  /// committed.
   let termStartIndex: LogIndex
   var heartbeatElapsed = 0
   var readRounds = ReadRounds()
   var transfer: Transfer?
-  /// Payload bytes behind the commit index.
+  /// The payload size of the entries after the commit index.
   var uncommittedBytes = 0
 
   func position(of peer: NodeID) -> Int? {
@@ -84,14 +85,14 @@ struct LeaderState {
   }
 }
 
-/// A snapshot that the owner is receiving, and from whom.
+/// A snapshot that the application is receiving, and the leader that sends it.
 struct SnapshotOffer: Equatable {
   let metadata: SnapshotMetadata
   let leader: NodeID
 }
 
 extension RaftNode {
-  /// The leadership, changed in place: without taking it out, each change would copy its arrays.
+  /// The leader state. It is moved out of `state` during modification, to avoid copying its arrays.
   var leadership: LeaderState {
     get {
       guard case .leader(let leaderState) = state else { preconditionFailure("not the leader") }
@@ -125,7 +126,7 @@ extension RaftNode {
     electionTimeout = settings.electionTicks + random.below(settings.electionTicks)
   }
 
-  /// Tells the owner where role, term or leader changed since it was last told.
+  /// Emits `.roleChanged` if the role, term or leader has changed since the last report.
   mutating func reportRoleChange(into effects: inout [RaftEffect]) {
     let change = RoleChange(role: role, term: hardState.term, leader: leader)
     guard change != reportedRole else { return }

@@ -1,49 +1,51 @@
 public import Base
 
-/// One node of a Raft cluster: a value that takes events and answers with ordered effects.
+/// One node of a Raft cluster: a state machine without I/O that handles events and emits ordered
+/// effects.
 ///
 /// ```
-///                   time out                majority            majority, own vote durable
+///                   timeout                 majority            majority, own vote durable
 ///   follower -----------------> preCandidate ------> candidate -----------------> leader
 ///       ^                            |                   |                          |
-///       +------ refused, leader -----+---- refused, -----+----- quorum silent, -----+
+///       +----- rejected, leader -----+---- rejected, ----+------- no quorum, -------+
 ///               found                      higher term          higher term
 /// ```
 ///
-/// Raft paper (extended version) §5-§7; pre-vote: thesis §9.6; check-quorum: thesis §6.2; reads:
-/// thesis §6.4; joint consensus: paper §6, thesis §4.3; writing to the leader's disk in parallel:
-/// thesis §10.2.1. Time is counted in ticks that the owner delivers.
+/// See the Raft paper (extended version) §5-§7. Pre-vote: thesis §9.6; check-quorum: thesis §6.2;
+/// reads: thesis §6.4; joint consensus: paper §6, thesis §4.3; writing to the leader's disk in
+/// parallel: thesis §10.2.1. Time is measured in ticks, which the application that embeds the node
+/// delivers.
 public struct RaftNode: Sendable {
   public let settings: RaftConfiguration
 
   var log: RaftLog
   var hardState: HardState
   var state: RoleState
-  /// Entries up to here are committed (Raft §5.3). At least the log's base.
+  /// The highest index known to be committed (Raft §5.3). At least the log's base.
   public internal(set) var commitIndex: LogIndex
-  /// The state that a peer too far behind is sent; at or behind the log's base.
+  /// The snapshot to send to peers that are too far behind. It ends at or after the log's base.
   var snapshot: SnapshotMetadata
-  /// The offer that the owner is receiving.
+  /// The snapshot that the application is currently receiving.
   var pendingSnapshot: SnapshotOffer?
 
-  /// The last store effect, and the last one known durable.
+  /// The sequence numbers of the last persist request, and of the last one that completed.
   var lastPersistRequested = PersistSequence.zero
   var lastPersistCompleted = PersistSequence.zero
-  /// The hard state differs from what the last store effect carried.
+  /// Whether the hard state has changed since the last persist request.
   var isHardStateDirty = false
-  /// The last store effect that carried a hard state.
+  /// The last persist request that contained a hard state.
   var lastHardStatePersist = PersistSequence.zero
 
-  /// Ticks since this node heard a leader, voted, or began its election; at a leader, since the
-  /// last check of its quorum.
+  /// The ticks since this node last received a leader's message, voted or started an election. On a
+  /// leader, the ticks since the last quorum check.
   var electionElapsed = 0
-  /// Ticks at which the next election begins: electionTicks ..< 2 * electionTicks (Raft §5.2).
+  /// The randomized election timeout, in `electionTicks ..< 2 * electionTicks` (Raft §5.2).
   var electionTimeout = 0
   var random: PRNG
   var reportedRole: RoleChange
 
-  /// A fresh or restarted node: a follower that knows no leader. Traps where the recovered entries
-  /// leave a gap behind the snapshot.
+  /// Creates a new or restarted node as a follower without a leader. Traps if there is a gap
+  /// between the snapshot and the recovered entries.
   public init(configuration: RaftConfiguration, recovered: RecoveredState) {
     settings = configuration
     log = RaftLog(recovered: recovered)
@@ -58,20 +60,21 @@ public struct RaftNode: Sendable {
     resetElectionTimer()
   }
 
-  /// The next forwarded read's name on the wire.
+  /// The request ID of the next forwarded read.
   var nextReadID: UInt64
 
-  // MARK: - What the owner may ask
+  // MARK: - Queries
 
   public var id: NodeID { settings.id }
   public var term: Term { hardState.term }
   public var role: Role { state.role }
   public var lastIndex: LogIndex { log.last.index }
-  /// The oldest index whose entry `entries(from:through:)` can give.
+  /// The lowest index that `entries(from:through:)` can return.
   public var firstIndex: LogIndex { log.firstIndex }
-  /// Everything up to here is on this node's disk.
+  /// The highest index that is persisted on this node's disk.
   public var durableIndex: LogIndex { log.durableIndex }
-  /// The newest configuration in the log, committed or not: the one in force (Raft §6).
+  /// The configuration in effect, which is the latest one in the log, even if uncommitted (Raft
+  /// §6).
   public var configuration: ClusterConfiguration { log.configuration }
 
   /// The leader of this term, if known.
@@ -84,29 +87,30 @@ public struct RaftNode: Sendable {
     }
   }
 
-  /// Entries in `from...through`, which lie within `firstIndex...lastIndex`.
+  /// Returns the entries `from...through`, which must be within `firstIndex...lastIndex`.
   public func entries(from: LogIndex, through: LogIndex) -> [Entry] {
     log.entries(from: from, through: through)
   }
 
-  /// The term of an entry, or nil where the log does not hold it (any more).
+  /// Returns the term of an entry, or nil if the entry is not in the log.
   public func term(at index: LogIndex) -> Term? { log.term(at: index) }
 
-  /// What a snapshot of the state up to `index` is labelled with; the log holds `index` or ends its
-  /// compacted part there.
+  /// Returns the metadata for a snapshot of the state up to `index`, which must be in the log or be
+  /// the last compacted index.
   public func snapshotMetadata(at index: LogIndex) -> SnapshotMetadata {
     guard let term = log.term(at: index) else { preconditionFailure("snapshot outside the log") }
     return SnapshotMetadata(
       last: EntryID(term: term, index: index), configuration: log.configuration(at: index))
   }
 
-  /// Whether an entry of this leader's own term is committed: its commit index is then current.
+  /// Whether this node is the leader and has committed an entry of its term, so its commit index is
+  /// current.
   public var hasCommittedInTerm: Bool {
     guard case .leader(let leaderState) = state else { return false }
     return commitIndex >= leaderState.termStartIndex
   }
 
-  /// Whether this leader is handing over, and so takes no proposals.
+  /// Whether this leader is transferring leadership, and therefore rejects proposals.
   public var isTransferring: Bool {
     guard case .leader(let leaderState) = state else { return false }
     return leaderState.transfer != nil
@@ -114,7 +118,7 @@ public struct RaftNode: Sendable {
 
   // MARK: - Events
 
-  /// Takes one event and appends what it asks for, in order, to `effects`.
+  /// Handles one event and appends the resulting effects, in order, to `effects`.
   public mutating func step(_ event: RaftEvent, into effects: inout [RaftEffect]) {
     switch event {
     case .tick: tick(into: &effects)
@@ -132,8 +136,8 @@ public struct RaftNode: Sendable {
     flushHardState(into: &effects)
   }
 
-  /// Appends an entry at the leader and starts its replication; its outcome is `.committed` or,
-  /// after a change of leader, another entry at its index. Throws where nothing was appended.
+  /// Appends an entry on the leader and starts to replicate it. The entry is either committed, or
+  /// replaced by another entry after a leader change. Throws if nothing was appended.
   public mutating func propose(
     _ payload: Bytes, kind: Entry.Kind = .command, into effects: inout [RaftEffect]
   ) throws(ProposalError) -> EntryID {
@@ -175,7 +179,7 @@ public struct RaftNode: Sendable {
     switch state {
     case .follower(let followerState):
       guard followerState.leader == peer else { return }
-      // The lease of leadership ends: others' pre-votes are granted from now on, too.
+      // This also ends the leader lease, so this node now grants the pre-votes of other nodes.
       startPreVote(into: &effects)
     case .preCandidate, .candidate:
       break
@@ -189,7 +193,7 @@ public struct RaftNode: Sendable {
 
   // MARK: - Effects
 
-  /// Sends what promises nothing but the term; that only needs to be durable.
+  /// Sends a message that depends only on the term. It waits only for the hard state to be durable.
   mutating func send(
     _ body: Message.Body, to peer: NodeID, term: Term? = nil, into effects: inout [RaftEffect]
   ) {
@@ -199,7 +203,8 @@ public struct RaftNode: Sendable {
       lastHardStatePersist <= lastPersistCompleted ? .send(message) : .sendAfterPersist(message))
   }
 
-  /// Sends what promises everything stored before: votes, accepted entries.
+  /// Sends a message after all earlier writes are durable. Used for votes and append
+  /// acknowledgements.
   mutating func sendAfterPersist(
     _ body: Message.Body, to peer: NodeID, into effects: inout [RaftEffect]
   ) {
@@ -212,7 +217,8 @@ public struct RaftNode: Sendable {
     if isHardStateDirty { persist([], into: &effects) }
   }
 
-  /// Asks for entries, which the log already holds, and a changed hard state to be made durable.
+  /// Emits a persist request for entries that are already in the log, and for the hard state if it
+  /// changed.
   mutating func persist(_ entries: [Entry], into effects: inout [RaftEffect]) {
     if settings.plantedBug.is(.termForgotten) { isHardStateDirty = false }
     lastPersistRequested = lastPersistRequested.next
@@ -226,7 +232,7 @@ public struct RaftNode: Sendable {
     if !entries.isEmpty { log.persistStarted(lastPersistRequested) }
   }
 
-  /// Entries up to `index`, which the log holds, are committed.
+  /// Advances the commit index to `index`, which must be in the log.
   mutating func commit(through index: LogIndex, into effects: inout [RaftEffect]) {
     guard index > commitIndex else { return }
     precondition(index <= log.last.index, "commit beyond the log")

@@ -2,9 +2,9 @@ import Base
 
 /// Linearizable reads that a leader has yet to confirm (thesis §6.4).
 ///
-/// Each read joins a round that begins after it arrived; a round is confirmed when a quorum
-/// answered a heartbeat that carried its number or a later one. Never by time: a paused leader's
-/// clock says nothing about who leads now.
+/// Each read joins a round that starts after it arrived. A round is confirmed when a quorum has
+/// responded to a heartbeat with its number or a later one. Clocks are not used, because a paused
+/// leader cannot tell from its clock whether it is still the leader.
 struct ReadRounds {
   enum Origin: Hashable {
     case local(ReadContext)
@@ -17,24 +17,25 @@ struct ReadRounds {
     let reads: [Origin]
   }
 
-  /// Rounds begun and not yet confirmed; later reads wait and share the next one.
+  /// The maximum number of unconfirmed rounds. Further reads wait and share the next round.
   static let roundsMax = 4
-  /// Reads waiting for a round; one beyond is refused.
+  /// The maximum number of reads that wait for a round. Further reads are rejected.
   static let waitingMax = 65_536
 
-  /// The newest round's number, 1, 2, 3, ... in this leader's term; zero before the first.
+  /// The number of the latest round in this term: 1, 2, 3, ..., or zero before the first.
   private(set) var newest: UInt64 = 0
   private var unconfirmed = Deque<Round>()
   private(set) var waiting: [Origin] = []
 
-  /// False: too many reads wait.
+  /// Queues a read. Returns false if too many reads are waiting.
   mutating func add(_ read: Origin) -> Bool {
     guard waiting.count < ReadRounds.waitingMax else { return false }
     waiting.append(read)
     return true
   }
 
-  /// Begins a round for all that waits. False: nothing waits, or enough rounds are open.
+  /// Starts a round for all waiting reads. Returns false if there are none, or too many rounds are
+  /// unconfirmed.
   mutating func startRound(at commit: LogIndex) -> Bool {
     guard !waiting.isEmpty, unconfirmed.count < ReadRounds.roundsMax else { return false }
     newest += 1
@@ -43,12 +44,12 @@ struct ReadRounds {
     return true
   }
 
-  /// The oldest open round's number, to see whether a quorum reached it.
+  /// The number of the oldest unconfirmed round.
   var oldest: UInt64? { unconfirmed.first?.number }
 
   mutating func popOldest() -> Round? { unconfirmed.popFirst() }
 
-  /// Everything unanswered, in order of arrival.
+  /// Removes and returns all pending reads, in order of arrival.
   mutating func removeAll() -> [Origin] {
     var reads: [Origin] = []
     while let round = unconfirmed.popFirst() { reads += round.reads }

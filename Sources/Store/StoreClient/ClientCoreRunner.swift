@@ -3,15 +3,16 @@ import EtcdAPI
 import EventLoop
 import StoreClientCore
 
-/// Runs one `ClientCore` on a loop, on connections that it shares with its client's other shells.
+/// Runs one `ClientCore` on an event loop and performs its I/O. All runners of a client share
+/// connections.
 final class ClientCoreRunner {
   private let host: CoreHost<ClientCore>
   private let loop: EventLoop
   private let connections: ConnectionTable
   private var streams: [ClientCore.Stream: any MemberStream] = [:]
-  /// Kept between calls.
+  /// The connection that is reused between calls.
   private var currentConnection: (endpoint: Int, connection: any MemberConnection)?
-  /// This is nil where the caller is told of each failure.
+  /// The log of store outages. Nil if each failure is reported to the caller instead.
   var outages: OutageLog?
 
   /// `onReport` runs on the loop's thread.
@@ -29,20 +30,20 @@ final class ClientCoreRunner {
 
   func handle(_ event: ClientCore.Event) { host.enqueue(event) }
 
-  /// For what may be the last that anybody asks of this shell: it stays until that is done.
+  /// Submits a cancellation event, and keeps this runner alive until the event is processed.
   func cancel(_ event: ClientCore.Event) {
     host.enqueue(event)
     loop.atIterationEnd { withExtendedLifetime(self) {} }
   }
 
-  /// Ends everything that is under way, and all that is asked for later, with `cancelled`.
+  /// Fails all current and future operations with `cancelled`.
   func cancelAll() {
     host.enqueue(.close)
-    // Behind the core's last step, which lets go of the streams.
+    // Release the connection after the core's last step, which releases the streams.
     loop.atIterationEnd { [weak self] in self?.currentConnection = nil }
   }
 
-  /// Ends everything that is under way, unheard.
+  /// Stops all operations in progress without reporting results.
   func close() {
     host.close()
     for stream in streams.values { stream.cancel() }
@@ -50,7 +51,7 @@ final class ClientCoreRunner {
     currentConnection = nil
   }
 
-  /// Holds the member back, for who does not keep up with what a watch brings.
+  /// Pauses or resumes a watch stream, to apply backpressure for a slow consumer.
   func setPaused(_ isPaused: Bool, _ watch: StoreWatchID) {
     for (stream, memberStream) in streams where stream.owner == .watch(watch) {
       if isPaused { memberStream.pause() } else { memberStream.resume() }
@@ -105,7 +106,7 @@ final class ClientCoreRunner {
     }
   }
 
-  /// What failed a call is not used for further ones; those under way may still be answered on it.
+  /// Stops using a failed connection for new calls. Calls in progress may still complete on it.
   private func handleFailure(_ connection: (any MemberConnection)?, _ failure: CallFailure) {
     outages?.recordFailure(failure, at: loop.now)
     guard failure.requiresFailover, let connection else { return }
@@ -123,7 +124,7 @@ final class ClientCoreRunner {
   }
 }
 
-/// A client's connections: one to each endpoint that somebody uses.
+/// A client's connections, one for each endpoint that is in use.
 final class ConnectionTable {
   private let endpoints: [StoreEndpoint]
   private let connector: any MemberConnector

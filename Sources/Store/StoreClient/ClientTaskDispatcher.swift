@@ -4,14 +4,14 @@ import EventLoop
 import Protobuf
 import StoreClientCore
 
-/// Knows which task waits for which call, watch or renewal of a client. Only the loop's thread uses
-/// it.
+/// Routes the results of a client's calls, watches and lease renewals to the waiting tasks. Used
+/// only on the event loop's thread.
 final class ClientTaskDispatcher {
   private var runner: ClientCoreRunner?
   private var calls: [StoreCallID: Inbox<Bytes>] = [:]
   private var renewals: [StoreCallID: Inbox<LeaseKeepAliveResponse>] = [:]
   private var watches: [StoreWatchID: Inbox<WatchBatch>] = [:]
-  /// Asked for before the watch began.
+  /// The watches for which progress was requested before they started.
   private var pendingProgressRequests: Set<StoreWatchID> = []
 
   init(
@@ -33,7 +33,7 @@ final class ClientTaskDispatcher {
     }
   }
 
-  // MARK: - What tasks begin
+  // MARK: - Producers
 
   func producer(of id: StoreCallID, _ request: UnaryRequest) -> Inbox<Bytes>.Producer {
     Inbox.Producer(
@@ -75,7 +75,7 @@ final class ClientTaskDispatcher {
       setPaused: { [self] isPaused in runner?.setPaused(isPaused, id) })
   }
 
-  // MARK: - What they hear
+  // MARK: - Results
 
   private func handle(_ report: ClientCore.Report) {
     switch report {

@@ -2,10 +2,10 @@ import Base
 import EtcdAPI
 import EventLoop
 
-/// What a client hears on its loop for one task that waits for it elsewhere.
+/// A queue that passes results from the event loop to one async task.
 ///
-/// `Producer` says how the call or watch behind it begins and ends; both run on the loop, the end at
-/// most once and only behind the beginning.
+/// `Producer` starts and cancels the underlying call or watch. Both run on the event loop. It is
+/// cancelled at most once, and only after it has started.
 final class Inbox<Element: Sendable>: Sendable {
   private let loop: EventLoop
   private let state: LoopBound<State>
@@ -13,7 +13,7 @@ final class Inbox<Element: Sendable>: Sendable {
   struct Producer {
     var start: (Inbox) -> Void
     var cancel: () -> Void
-    /// Called with true where elements gather faster than they are read, then with false.
+    /// Called with true when elements arrive faster than they are read, and later with false.
     var setPaused: (Bool) -> Void = { _ in }
   }
 
@@ -22,7 +22,7 @@ final class Inbox<Element: Sendable>: Sendable {
     var hasStarted = false
     var isPaused = false
     var elements = Deque<Element>()
-    /// Behind the last element.
+    /// The error to throw after the last element.
     var terminalError: StoreError?
     var reader: ((Result<Element, StoreError>) -> Void)?
   }
@@ -32,10 +32,10 @@ final class Inbox<Element: Sendable>: Sendable {
     state = LoopBound(on: loop) { State(producer: producer()) }
   }
 
-  // MARK: - The task
+  // MARK: - Consumer
 
-  /// The next element; begins what brings it with the first one. A cancelled task ends it for good
-  /// and gets `cancelled`.
+  /// Returns the next element. The first call starts the producer. Cancelling the task permanently
+  /// ends the inbox and throws `cancelled`.
   func next() async throws(StoreError) -> Element {
     let result: Result<Element, StoreError> = await withTaskCancellationHandler {
       await withCheckedContinuation { continuation in
@@ -47,7 +47,7 @@ final class Inbox<Element: Sendable>: Sendable {
     return try result.get()
   }
 
-  /// Ends it for whoever still waits. Any thread.
+  /// Cancels the producer and fails the waiting reader. Can be called from any thread.
   func cancel() {
     loop.submit { [self] in
       guard state.value.terminalError == nil else { return }
@@ -56,7 +56,7 @@ final class Inbox<Element: Sendable>: Sendable {
     }
   }
 
-  // MARK: - The loop
+  // MARK: - Event loop
 
   private func read(_ reader: @escaping (Result<Element, StoreError>) -> Void) {
     if let element = state.value.elements.popFirst() {
@@ -73,7 +73,7 @@ final class Inbox<Element: Sendable>: Sendable {
     state.value.producer.start(self)
   }
 
-  /// Hands on an element, or the end.
+  /// Delivers an element, or ends the inbox with an error.
   func deliver(_ result: Result<Element, StoreError>) {
     switch result {
     case .success(let element): add(element)
@@ -84,7 +84,7 @@ final class Inbox<Element: Sendable>: Sendable {
   private func add(_ element: Element) {
     if let reader = state.value.reader.take() { return reader(.success(element)) }
     state.value.elements.append(element)
-    // Again and again: a watch that goes on over another connection is not held back there yet.
+    // Pause repeatedly, because a watch that resumed on another connection is not paused there yet.
     if state.value.elements.count.isMultiple(of: Bounds.elements) { setPaused(true) }
   }
 
@@ -100,6 +100,6 @@ final class Inbox<Element: Sendable>: Sendable {
 }
 
 private enum Bounds {
-  /// Elements kept for a reader that does not keep up, before the member is held back.
+  /// The number of unread elements at which the producer is paused.
   static let elements = 256
 }

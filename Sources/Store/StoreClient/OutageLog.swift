@@ -6,7 +6,7 @@ import StoreClientCore
 /// Logs why no member can be reached, because components retry forever and report no error.
 struct OutageLog {
   let logger: Logger
-  /// The time of the next line; nil while the store responds.
+  /// The time of the next log line, or nil while the store responds.
   private var due: Instant?
   /// The error for the next line.
   private var cause: ConnectionFailure?

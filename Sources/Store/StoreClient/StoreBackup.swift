@@ -4,9 +4,9 @@ import Protobuf
 import StoreClientCore
 import Synchronization
 
-/// A backup as one member sends it: a bbolt file, and behind it its SHA-256.
+/// A backup streamed from one member: a bbolt file followed by its SHA-256.
 ///
-/// No other member could go on where this one has stopped, so a lost connection ends the backup.
+/// Another member cannot resume the stream, so a lost connection ends the backup.
 public struct StoreBackup: Sendable {
   private let state = State()
   private let open: @Sendable () async throws(StoreError) -> Subscription<Bytes?>
@@ -30,7 +30,7 @@ public struct StoreBackup: Sendable {
   }
 }
 
-/// The call behind a `StoreBackup`. Only the loop's thread uses it.
+/// The gRPC stream of a `StoreBackup`. Used only on the event loop's thread.
 final class BackupStream {
   private let connections: ConnectionTable
   private let token: String?

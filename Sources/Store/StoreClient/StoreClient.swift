@@ -6,10 +6,10 @@ import Protobuf
 import StoreClientCore
 import Synchronization
 
-/// A client of the store for tasks: etcd v3 over gRPC, with its endpoints balanced.
+/// An async client of the store that uses the etcd v3 gRPC API and fails over between endpoints.
 ///
-/// Any number of tasks may use one client; their calls share one connection to one member and move
-/// to the next member together when it fails. `ClientCore` decides all of that.
+/// Any number of tasks may use one client. Their calls share one connection to one member, and move
+/// to the next member together when it fails. `ClientCore` implements this logic.
 public final class StoreClient: Sendable {
   public let endpoints: [StoreEndpoint]
   public let options: StoreClientOptions
@@ -19,9 +19,10 @@ public final class StoreClient: Sendable {
   private let configuration: ClientCore.Configuration
   private let lastID = Atomic<UInt64>(0)
 
-  /// Connects when first asked. `loop` must be running, on any thread but a blocked one.
+  /// Creates a client that connects at the first request. `loop` must be running on a thread that
+  /// is not blocked.
   ///
-  /// Fails with `endpoint` where an endpoint is none, or there is none.
+  /// Throws `endpoint` if an endpoint is invalid or the list is empty.
   public convenience init(
     endpoints: [String], credentials: StoreCredentials = StoreCredentials(),
     options: StoreClientOptions = StoreClientOptions(), loop: EventLoop
@@ -51,8 +52,8 @@ public final class StoreClient: Sendable {
     }
   }
 
-  /// Clients that start together spread over the members. Those on this host come first, since only
-  /// another host can vanish without a word.
+  /// Picks a random endpoint to spread clients over the members. Local endpoints are preferred,
+  /// because only a remote host can fail silently.
   private static func initialEndpoint(of endpoints: [StoreEndpoint]) -> Int {
     let local = endpoints.indices.filter { SocketHost(endpoints[$0].host)?.isLoopback == true }
     return local.randomElement() ?? Int.random(in: endpoints.indices)
@@ -80,7 +81,7 @@ public final class StoreClient: Sendable {
     }
   }
 
-  /// Ends all calls and watches under way; later ones fail.
+  /// Ends all calls and watches in progress. Later ones fail.
   public func close() async {
     await withCheckedContinuation { continuation in
       loop.submit { [dispatcher] in
@@ -90,7 +91,8 @@ public final class StoreClient: Sendable {
     }
   }
 
-  /// For a component on the loop: calls of its own, on this client's connections.
+  /// Creates a separate runner that shares this client's connections, for a component on the event
+  /// loop.
   func makeRunner(onReport: @escaping (ClientCore.Report) -> Void) -> ClientCoreRunner {
     ClientCoreRunner(configuration, connections: connections.value, loop: loop, onReport: onReport)
   }
@@ -149,20 +151,20 @@ public final class StoreClient: Sendable {
     return merged
   }
 
-  /// Fails with `outcomeUnknown` or `timedOut` when the store may or may not have taken it.
+  /// Throws `outcomeUnknown` or `timedOut` if the write may or may not have been applied.
   public func put(_ request: PutRequest) async throws(StoreError) -> PutResponse {
     try await call(.put(request))
   }
 
-  /// Fails with `outcomeUnknown` or `timedOut` when the store may or may not have taken it.
+  /// Throws `outcomeUnknown` or `timedOut` if the deletion may or may not have been applied.
   public func deleteRange(
     _ request: DeleteRangeRequest
   ) async throws(StoreError) -> DeleteRangeResponse {
     try await call(.deleteRange(request))
   }
 
-  /// Fails with `outcomeUnknown` or `timedOut` when the store may or may not have taken it; one
-  /// that only reads is repeated like a range.
+  /// Throws `outcomeUnknown` or `timedOut` if the transaction may or may not have been applied. A
+  /// read-only transaction is retried like a range.
   public func txn(_ request: TxnRequest) async throws(StoreError) -> TxnResponse {
     try await call(.txn(request))
   }
@@ -171,14 +173,15 @@ public final class StoreClient: Sendable {
     try await call(.compact(request))
   }
 
-  /// The key's newest value by a linearizable read; nil where the key does not exist.
+  /// Returns the key's latest value with a linearizable read, or nil if the key does not exist.
   public func get(_ key: Bytes) async throws(StoreError) -> KeyValue? {
     try await range(RangeRequest(key: key)).kvs.first
   }
 
   // MARK: - Leases
 
-  /// Seconds; the store raises too short ones. ID 0 lets the store choose.
+  /// Grants a lease. `ttl` is in seconds and is raised to the store's minimum. With ID 0, the store
+  /// chooses the ID.
   public func leaseGrant(
     ttl: Int64, id: Int64 = 0
   ) async throws(StoreError) -> LeaseGrantResponse {
@@ -200,7 +203,7 @@ public final class StoreClient: Sendable {
     try await call(.leases())
   }
 
-  /// Renews the lease once. A lease that does not exist is `leaseExpired`.
+  /// Renews the lease once. Throws `leaseExpired` if the lease does not exist.
   public func keepAliveOnce(id: Int64) async throws(StoreError) -> LeaseKeepAliveResponse {
     let response: LeaseKeepAliveResponse = try await call(
       .leaseKeepAlive(LeaseKeepAliveRequest(id: id)))
@@ -208,8 +211,8 @@ public final class StoreClient: Sendable {
     return response
   }
 
-  /// Renews the lease at once and then each third of its TTL until the loop over it ends; over lost
-  /// connections too. Each element is one renewal; fails with `leaseExpired`.
+  /// Renews the lease immediately and then every third of its TTL, across reconnections, until
+  /// iteration stops. Each element is one renewal. The sequence may throw `leaseExpired`.
   public func keepAlive(id: Int64) -> LeaseKeepAlive {
     let call = StoreCallID(nextID())
     let inbox = Inbox<LeaseKeepAliveResponse>(on: loop) { [dispatcher] in
@@ -220,8 +223,8 @@ public final class StoreClient: Sendable {
 
   // MARK: - Watches
 
-  /// The events from `request.startRevision` on (0: from now on), without a gap or a repetition
-  /// over lost connections. The watch begins with the first call for an element.
+  /// Returns the events from `request.startRevision` on (0 means now), without gaps or duplicates
+  /// across reconnections. The watch starts when the first element is requested.
   public func watch(_ request: WatchCreateRequest) -> StoreWatch {
     let id = StoreWatchID(nextID())
     let inbox = Inbox<WatchBatch>(on: loop) { [dispatcher] in
@@ -268,7 +271,7 @@ public final class StoreClient: Sendable {
     try await call(.memberAdd(MemberAddRequest(peerURLs: peerURLs, isLearner: isLearner)))
   }
 
-  /// Returns once the cluster no longer counts on the member, which may then be switched off.
+  /// Returns once the cluster no longer depends on the member, which may then be shut down.
   public func memberRemove(id: UInt64) async throws(StoreError) -> MemberRemoveResponse {
     try await call(.memberRemove(MemberRemoveRequest(id: id)))
   }
@@ -283,12 +286,13 @@ public final class StoreClient: Sendable {
     try await call(.memberPromote(MemberPromoteRequest(id: id)))
   }
 
-  /// Only the leader takes this call: use a client with its endpoint alone.
+  /// Only the leader accepts this call, so use a client with only the leader's endpoint.
   public func moveLeader(to id: UInt64) async throws(StoreError) -> MoveLeaderResponse {
     try await call(.moveLeader(MoveLeaderRequest(targetID: id)))
   }
 
-  /// Returns a backup of the member at the first endpoint. It begins with the call for a piece.
+  /// Returns a backup of the member at the first endpoint. It starts when the first chunk is
+  /// requested.
   public func backup() -> StoreBackup {
     StoreBackup { [self] () async throws(StoreError) in
       let token = try await newToken()
@@ -299,7 +303,7 @@ public final class StoreClient: Sendable {
     }
   }
 
-  /// Of the member that the client is connected to: use a client with one endpoint.
+  /// Returns the status of the connected member, so use a client with one endpoint.
   public func status() async throws(StoreError) -> StatusResponse {
     try await call(.status())
   }
@@ -308,22 +312,22 @@ public final class StoreClient: Sendable {
     try await call(.alarm(request))
   }
 
-  /// Revision 0 is the newest. Of the member that the client is connected to.
+  /// Returns the connected member's key space hash at a revision (0 means the latest).
   public func hashKV(revision: Int64 = 0) async throws(StoreError) -> HashKVResponse {
     try await call(.hashKV(HashKVRequest(revision: revision)))
   }
 
-  /// Makes the member that the client is connected to give back all space that is stale.
+  /// Makes the connected member release all unused space.
   public func defragment() async throws(StoreError) -> DefragmentResponse {
     try await call(.defragment)
   }
 
-  /// Gives the store changes of another one. An empty request only asks how far it is.
+  /// Applies changes imported from another store. An empty request only queries the progress.
   public func applyImport(_ request: ImportRequest) async throws(StoreError) -> ImportResponse {
     try await call(.applyImport(request))
   }
 
-  /// The certificate roles in force, as the JSON document that was applied.
+  /// Returns the current certificate roles, as the JSON document that was applied.
   public func certificateRoles() async throws(StoreError) -> CertificateRolesGetResponse {
     try await call(.certificateRoles())
   }

@@ -1,11 +1,11 @@
 /// How a client authenticates and whom it trusts. The PEM files are read for every connection.
 public struct StoreCredentials: Hashable, Sendable {
-  /// Certificates of the CAs that may have signed a member's.
+  /// The CA certificates that are trusted to sign a member's certificate.
   public var trustedCAs: String?
-  /// The client's certificate and key: both or neither.
+  /// The client's certificate and key. Set both or neither.
   public var certificate: String?
   public var key: String?
-  /// Takes any certificate: for tests of broken set-ups only.
+  /// Whether any server certificate is accepted. Only for testing broken setups.
   public var skipsVerification: Bool
   /// The user to authenticate as. The client renews its token when a member rejects it.
   public var user: String?
@@ -30,12 +30,12 @@ public struct StoreCredentials: Hashable, Sendable {
 
 /// The timeouts and limits of a client.
 public struct StoreClientOptions: Hashable, Sendable {
-  /// For a unary request, all attempts together. etcdctl's `--command-timeout`.
+  /// The timeout of a unary request, including all retries. etcdctl's `--command-timeout`.
   public var requestTimeout: Duration
-  /// For one TCP and TLS handshake. etcdctl's `--dial-timeout`.
+  /// The timeout of one TCP and TLS handshake. etcdctl's `--dial-timeout`.
   public var dialTimeout: Duration
-  /// A silent connection is asked for a sign of life this often, and given up after
-  /// `keepaliveTimeout`. Servers refuse less than 5 s.
+  /// The ping interval of an idle connection, which is closed if no response arrives within
+  /// `keepaliveTimeout`. Servers reject intervals below 5 s.
   public var keepaliveTime: Duration
   public var keepaliveTimeout: Duration
   /// The largest request to send and the largest response to accept. nil sets no limit.

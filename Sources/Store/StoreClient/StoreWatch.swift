@@ -1,10 +1,10 @@
 public import EtcdAPI
 
-/// The events of a range of keys, in order, gapless over lost connections.
+/// The events of a range of keys, in order and without gaps across reconnections.
 ///
-/// One loop over it at a time; the watch begins with the first call for an element. Ends with nil
-/// when its task is cancelled, and fails with `compacted`, with a status such as permission denied,
-/// or with `watchCanceled`.
+/// Only one iteration may run at a time, and the watch starts when the first element is requested.
+/// The sequence ends when its task is cancelled. It throws `compacted`, `watchCanceled`, or a
+/// status such as permission denied.
 public struct StoreWatch: AsyncSequence, Sendable {
   public typealias Element = WatchBatch
   public typealias Failure = StoreError
@@ -16,15 +16,15 @@ public struct StoreWatch: AsyncSequence, Sendable {
     SubscriptionIterator(subscription: subscription)
   }
 
-  /// Asks for a progress batch as soon as everything before was delivered; asks again where a
-  /// connection ends before it comes.
+  /// Requests a progress notification after all earlier events. The request is repeated if the
+  /// connection ends first.
   public func requestProgress() { progress() }
 }
 
-/// Renewals of one lease, one element each: at once, then each third of its time to live, over lost
-/// connections too. Ends with nil when its task is cancelled; fails with `leaseExpired` once the
-/// store has no such lease or its time is over unrenewed, or with a status such as permission
-/// denied. Where no member answers the first one in a request's time, it fails with `timedOut`.
+/// The renewals of one lease: immediately, then every third of its TTL, across reconnections. The
+/// sequence ends when its task is cancelled. It throws `leaseExpired` if the lease no longer exists
+/// or was not renewed in time, `timedOut` if no member responds to the first renewal within the
+/// request timeout, or a status such as permission denied.
 public struct LeaseKeepAlive: AsyncSequence, Sendable {
   public typealias Element = LeaseKeepAliveResponse
   public typealias Failure = StoreError
@@ -36,7 +36,7 @@ public struct LeaseKeepAlive: AsyncSequence, Sendable {
   }
 }
 
-/// Ends what fills an inbox when nobody can read it any more.
+/// Owns an inbox, and cancels its producer when the last reader is released.
 final class Subscription<Element: Sendable>: Sendable {
   let inbox: Inbox<Element>
 
@@ -44,7 +44,7 @@ final class Subscription<Element: Sendable>: Sendable {
 
   deinit { inbox.cancel() }
 
-  /// nil where the task is cancelled.
+  /// Returns the next element, or nil if the task is cancelled.
   func next() async throws(StoreError) -> Element? {
     do {
       return try await inbox.next()

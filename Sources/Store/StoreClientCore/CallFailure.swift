@@ -1,22 +1,22 @@
 public import EtcdAPI
 
-/// How one attempt at a call, or a stream, ended without an answer.
+/// The reason why one attempt of a call or stream failed.
 public enum CallFailure: Error, Hashable, Sendable {
-  /// The member never saw the request: dialling failed, or it refused the stream unprocessed.
+  /// The member never processed the request, because dialing failed or it refused the stream.
   case notSent(ConnectionFailure)
-  /// The connection broke behind the request: whether it was carried out is not known.
+  /// The connection broke after the request was sent, so its outcome is unknown.
   case lost(ConnectionFailure)
-  /// The attempt's time is over.
+  /// The attempt timed out.
   case deadline
-  /// The member answered with this status.
+  /// The member responded with this error status.
   case status(EtcdStatus)
-  /// A certificate or key file could not be used: another member would not help.
+  /// A certificate or key file could not be used, so trying another member would not help.
   case credentials(path: String, reason: String)
 }
 
 extension CallFailure {
-  /// Whether another member should be asked next time, or the same one on another connection:
-  /// behind a name or a balancer that may be another member, too.
+  /// Whether the next attempt should use another member or a new connection. Behind a DNS name or a
+  /// load balancer, a new connection may also reach another member.
   public var requiresFailover: Bool {
     switch self {
     case .notSent, .lost, .deadline: true
@@ -25,7 +25,7 @@ extension CallFailure {
     }
   }
 
-  /// The connection error to report, given that of the earlier attempts. The last attempt of a call
+  /// Returns the connection error to report, given that of the earlier attempts. The last attempt
   /// may have too little time to connect, which must not hide an error such as a bad certificate.
   public func cause(after earlier: ConnectionFailure?) -> ConnectionFailure? {
     switch self {
@@ -42,6 +42,6 @@ extension CallFailure {
 }
 
 extension EtcdStatus {
-  /// gRPC code 14: another member, or the same one later, may do better.
+  /// Whether this is gRPC code 14 (Unavailable), after which a retry or another member may succeed.
   var isUnavailable: Bool { code == 14 }
 }

@@ -2,18 +2,19 @@ import Base
 import EtcdAPI
 import Protobuf
 
-/// A call that is not answered yet.
+/// The state of a call that has no response yet.
 struct OpenCall: Sendable {
   let request: UnaryRequest
-  /// A lease that is renewed again and again by this call.
+  /// The lease that this call renews periodically, if it is a keep-alive.
   let lease: Int64?
-  /// All attempts end with it; a lease's moves on with each renewal to the lease's own end.
+  /// The deadline for all attempts. Each lease renewal moves it to the lease's new expiry.
   var deadline: Instant
-  /// The lease was renewed before, so that past the deadline it is over.
+  /// Whether the lease was renewed at least once, in which case the deadline means that it has
+  /// expired.
   var hasRenewed = false
   var delay: RetryDelay
   var attempt: UInt32 = 0
-  /// The turn and the time at which the present attempt was made.
+  /// The endpoint counter and the time when the current attempt was sent.
   var endpointCounter = 0
   var sentAt = Instant(nanoseconds: 0)
   /// The connection error to report if the call times out.
@@ -51,7 +52,8 @@ extension ClientCore {
         call.request.body, timeout: timeout(call.request.rule, remaining)))
   }
 
-  /// What may be repeated leaves time to ask a second member when the first one hangs.
+  /// Returns the timeout of one attempt. A retryable request leaves time to try a second member if
+  /// the first hangs.
   private func timeout(_ rule: RetryRule, _ remaining: Duration) -> Duration {
     switch rule {
     case .onlyIfNotSent: remaining
@@ -61,7 +63,7 @@ extension ClientCore {
     }
   }
 
-  /// A call has waited long enough since this attempt failed.
+  /// Retries a call after the delay that follows the attempt `stream`, or fails it at its deadline.
   mutating func retry(_ id: StoreCallID, after stream: Stream) {
     guard var call = calls[id], call.attempt == stream.attempt else { return }
     let remaining = call.deadline - now
@@ -124,7 +126,7 @@ extension ClientCore {
     case .retry:
       let delay = call.delay.next()
       calls[id] = call
-      // Past its deadline the attempt finds that there is no time left.
+      // At the deadline, the retry fails the call instead.
       scheduleRetry(stream, min(delay, max(.zero, call.deadline - now)))
     }
   }
@@ -138,7 +140,7 @@ extension ClientCore {
     return rule.decision(on: failure)
   }
 
-  // MARK: - Leases that are kept alive
+  // MARK: - Lease keep-alive
 
   /// A renewal is a write. If all disks are slow, no member would respond within a fixed timeout.
   private mutating func adaptRenewalTimeout(

@@ -2,15 +2,15 @@ import Base
 import EtcdAPI
 import Protobuf
 
-/// A watch, on one stream at a time.
+/// The state of a watch, which uses one stream at a time.
 struct OpenWatch: Sendable {
   var cursor: WatchCursor
   var delay: RetryDelay
   var attempt: UInt32 = 0
-  /// In which the present attempt was made.
+  /// The endpoint counter when the current attempt was sent.
   var endpointCounter = 0
-  /// The member has taken the watch on the present stream. Until then it would answer a progress
-  /// request for no watch at all, and so too early.
+  /// Whether the member has created the watch on the current stream. Before that, it would respond
+  /// to a progress request too early, because the stream has no watch.
   var isCreated = false
   /// Whether a stream is open. Otherwise, the watch waits for a token or for its next attempt.
   var hasStream = false
@@ -29,7 +29,7 @@ extension ClientCore {
     openStream(id, after: Stream(owner: .watch(id), attempt: 0))
   }
 
-  /// Opens the stream that follows this one.
+  /// Opens the watch's next stream after the attempt `stream`.
   mutating func openStream(_ id: StoreWatchID, after stream: Stream) {
     guard var watch = watches[id], watch.attempt == stream.attempt else { return }
     if waitsForToken(after: stream) { return }
@@ -49,8 +49,8 @@ extension ClientCore {
     emit(.cancel(Stream(owner: .watch(id), attempt: watch.attempt)))
   }
 
-  /// Resumes the watches of a member that did not respond at the one in use, which did. They would
-  /// otherwise receive nothing until a keepalive ping times out.
+  /// Moves the watches from an unresponsive member to the current one. They would otherwise receive
+  /// nothing until a keepalive ping times out.
   mutating func moveWatches(from old: Int) {
     let affected = watches.filter { $0.value.endpointCounter % configuration.endpointCount == old }
     for (id, watch) in affected.sorted(by: { $0.key < $1.key }) where watch.hasStream {
@@ -102,8 +102,8 @@ extension ClientCore {
     }
   }
 
-  /// Goes on behind what was delivered, at another member where this one is to blame; ends the
-  /// watch where no other stream would help.
+  /// Resumes the watch after its last delivered event, on another member if this one failed. Ends
+  /// the watch if the error is not retryable.
   mutating func handleStreamEnd(_ stream: Stream, _ failure: CallFailure?) {
     guard case .watch(let id) = stream.owner, var watch = watches[id],
       watch.attempt == stream.attempt

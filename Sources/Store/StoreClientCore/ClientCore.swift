@@ -1,22 +1,22 @@
 public import Base
 public import EtcdAPI
 
-/// The store's client as a value: it chooses the member to ask, repeats what may be repeated, keeps
-/// every deadline, renews leases, and lets watches go on where a lost connection left them.
+/// The state machine of the store client, without I/O. It selects the member, retries requests when
+/// that is safe, enforces deadlines, renews leases and resumes watches after a lost connection.
 ///
 ///     call, watch --> core --call, open--> connection to the member in use
 ///         ^                                          |
-///         +-- tell -- core <--answered, received, ended
+///         +- report - core <--responded, received, ended
 ///
-/// All calls and watches use one member at a time. When it fails one of them, the next member is
-/// asked from then on; what is under way on the old connection may still be answered there.
+/// All calls and watches use one member at a time. After a failure, new attempts go to the next
+/// member. Calls in progress on the old connection may still complete there.
 public struct ClientCore: Core {
   public struct Configuration: Sendable {
-    /// How many endpoints there are; effects name one by its place in the list.
+    /// The number of endpoints. Effects refer to an endpoint by its index.
     public var endpointCount: Int
-    /// The first one to use. Clients that start together spread over the members by it.
+    /// The index of the first endpoint to use. It spreads clients over the members.
     public var initialEndpoint: Int
-    /// For a call, all attempts together.
+    /// The timeout of a call, including all attempts.
     public var requestTimeout: Duration
     /// The user and password with which the client obtains its tokens.
     public var login: AuthenticateRequest?
@@ -34,7 +34,7 @@ public struct ClientCore: Core {
     }
   }
 
-  /// One attempt at a call or a watch: a stream of some connection.
+  /// Identifies one attempt of a call or watch, which is one stream on a connection.
   public struct Stream: Hashable, Sendable {
     public enum Owner: Hashable, Sendable {
       case call(StoreCallID)
@@ -42,52 +42,53 @@ public struct ClientCore: Core {
     }
 
     public let owner: Owner
-    /// Counts the owner's attempts from 1 on.
+    /// The number of the attempt, starting at 1.
     public let attempt: UInt32
   }
 
   public enum Event: CoreEvent, Sendable {
-    /// Ends with one `answered` report.
+    /// Starts a call, which ends with one `answered` report.
     case call(StoreCallID, UnaryRequest)
-    /// Renews a lease at once and then each third of its time to live. Each renewal is reported as
-    /// answered, until it fails, its time to live is over without one, or the call is cancelled.
+    /// Renews a lease immediately and then every third of its TTL. Each renewal is reported as a
+    /// response, until one fails, the lease expires or the call is cancelled.
     case keepAlive(StoreCallID, lease: Int64)
-    /// Nothing more is reported of it.
+    /// Cancels a call without a further report.
     case cancelCall(StoreCallID)
-    /// From the request's start revision on, without gap or repetition, until a report ends it.
+    /// Watches from the request's start revision, without gaps or duplicates, until a failure is
+    /// reported.
     case watch(StoreWatchID, WatchCreateRequest)
-    /// Wants a delivery without events as soon as the watch has delivered everything up to the
-    /// store's present revision.
+    /// Requests an empty batch once the watch has delivered all events up to the store's current
+    /// revision.
     case requestProgress(StoreWatchID)
     case cancelWatch(StoreWatchID)
-    /// How an effect `call` ended.
+    /// The result of a `call` effect.
     case responded(Stream, Result<Bytes, CallFailure>)
     /// A message on an open stream.
     case received(Stream, Bytes)
-    /// The end of an open stream; nil where the member ended it with status OK.
+    /// The end of an open stream. The failure is nil if the member ended it with status OK.
     case ended(Stream, CallFailure?)
     case tick
-    /// Cancels everything; further calls and watches end at once.
+    /// Cancels everything. Later calls and watches fail immediately.
     case close
   }
 
   public enum Effect: Sendable {
-    /// Sends one request on a connection to this endpoint; `answered` must follow, at the latest
-    /// with `.deadline` after the timeout, which includes connecting.
+    /// Sends one request to this endpoint. An `answered` event must follow, at the latest with
+    /// `.deadline` after the timeout, which includes connecting.
     case call(Stream, endpoint: Int, MethodPath, Bytes, timeout: Duration)
-    /// Opens a stream both ways and sends its first message.
+    /// Opens a bidirectional stream and sends its first message.
     case open(Stream, endpoint: Int, MethodPath, Bytes)
     case send(Stream, Bytes)
-    /// Ends a call or a stream: nothing is heard of it any more.
+    /// Cancels a call or stream, which then produces no more events.
     case cancel(Stream)
     case report(Report)
     case wake(at: Instant)
   }
 
-  /// What whoever uses the client hears.
+  /// A result that is reported to the user of the client.
   public enum Report: Hashable, Sendable {
     case responded(StoreCallID, MethodPath, Result<Bytes, StoreError>)
-    /// A failure is the watch's end.
+    /// A batch of watch events, or the failure that ends the watch.
     case delivered(StoreWatchID, Result<WatchBatch, StoreError>)
   }
 
@@ -95,25 +96,26 @@ public struct ClientCore: Core {
   var calls: [StoreCallID: OpenCall] = [:]
   var watches: [StoreWatchID: OpenWatch] = [:]
   var authentication: ClientAuthState
-  /// Counts up with each member that failed; the remainder is the endpoint in use.
+  /// Incremented at each failover. Modulo the endpoint count, it is the endpoint in use.
   private(set) var endpointCounter: Int
   /// The endpoint at which a call last timed out, until another call has succeeded.
   var timedOutEndpoint: Int?
   /// How long a lease renewal waits for a member before it tries the next one.
   var renewalTimeout = ClientCore.renewalTimeouts.lowerBound
-  /// Attempts that wait for their time. Those under way have their deadlines with the connection.
+  /// The retries that are waiting for their delay. The connections enforce the deadlines of running
+  /// attempts.
   private var scheduledRetries = Heap<ScheduledRetry>()
   private var retryCount: UInt64 = 0
   private var wakeAt: Instant?
   private var isClosed = false
-  /// The time of the step under way.
+  /// The time of the current step.
   var now = Instant(nanoseconds: 0)
   private var pendingEffects: [Effect] = []
 
   private struct ScheduledRetry: Comparable {
     let until: Instant
     let order: UInt64
-    /// The attempt that failed; stale where another one has begun or the owner is gone.
+    /// The previous attempt. The retry is ignored if a newer attempt exists or its owner has ended.
     let stream: Stream
 
     static func < (left: ScheduledRetry, right: ScheduledRetry) -> Bool {
@@ -128,7 +130,7 @@ public struct ClientCore: Core {
       token: configuration.token, needsToken: configuration.login != nil)
   }
 
-  /// Nothing is under way.
+  /// Whether no call or watch is in progress.
   public var isIdle: Bool { calls.isEmpty && watches.isEmpty }
 
   // MARK: - Steps
@@ -172,7 +174,7 @@ public struct ClientCore: Core {
     }
   }
 
-  /// Where a closed client is asked for something, says so.
+  /// Emits `report` and returns true if the client is closed.
   mutating func rejectIfClosed(_ report: Report) -> Bool {
     if isClosed { emit(.report(report)) }
     return isClosed
@@ -185,8 +187,8 @@ public struct ClientCore: Core {
   /// The endpoint in use.
   var endpoint: Int { endpointCounter % configuration.endpointCount }
 
-  /// A member failed an attempt that was made in `endpointCounter`: the next one is asked from now on. Where
-  /// others have complained before, that is done already.
+  /// Switches to the next member after a failure, unless that has already happened since the
+  /// attempt was sent at `endpointCounter`.
   mutating func failOverIfNeeded(_ failure: CallFailure, since endpointCounter: Int) {
     if failure.requiresFailover, endpointCounter == self.endpointCounter {
       self.endpointCounter += 1
@@ -195,7 +197,7 @@ public struct ClientCore: Core {
 
   // MARK: - Time
 
-  /// The stream's owner begins its next attempt after `delay`.
+  /// Schedules the next attempt of the stream's call or watch after `delay`.
   mutating func scheduleRetry(_ stream: Stream, _ delay: Duration) {
     retryCount += 1
     scheduledRetries.insert(ScheduledRetry(until: now + delay, order: retryCount, stream: stream))

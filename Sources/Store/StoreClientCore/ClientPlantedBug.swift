@@ -1,9 +1,9 @@
 public import Base
 
-/// Bugs in the store's client that the simulator must find.
+/// Deliberate bugs in the store client that the simulator must detect.
 public enum ClientPlantedBug: String, PlantableBug {
-  /// A write whose connection broke is sent again, though a member may have carried it out.
+  /// A write is resent after its connection broke, although a member may have applied it.
   case lostWriteRepeated = "lost-write-repeated"
-  /// A watch goes on at its last event, not behind it.
+  /// A watch resumes at its last event instead of after it.
   case lastEventRepeated = "last-event-repeated"
 }

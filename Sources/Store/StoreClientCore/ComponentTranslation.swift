@@ -2,8 +2,8 @@ internal import Base
 public import EtcdAPI
 internal import Protobuf
 
-// Components ask the store by `StoreEffect`s and hear `StoreEvent`s: what they need to decide, and
-// no more. The client's events and reports are the same in bytes.
+// Converts between the typed `StoreEffect`s and `StoreEvent`s that components use, and the client's
+// events and reports, which carry encoded messages.
 
 extension ClientCore.Event {
   public init(_ effect: StoreEffect) {
@@ -34,7 +34,7 @@ extension StoreEvent {
     case .responded(let id, let method, let result):
       self = .completed(id, StoreResult(to: method, result))
     case .delivered(let id, .success(let batch)):
-      // A header's revision may lie ahead of a catching-up watch's events: the last event's counts.
+      // Use the last event's revision, because the header's may be ahead while a watch catches up.
       let revision = batch.events.last?.kv?.modRevision ?? batch.header.revision
       self = .delivered(id, .events(revision: revision, batch.events))
     case .delivered(let id, .failure(let error)):
@@ -88,7 +88,7 @@ extension StoreResult {
     switch error {
     case .status(let status): self = status.isDefinite ? .rejected(status) : .unknown
     case .credentials, .endpoint:
-      // No connection was made with them.
+      // No connection was established, so the request was not applied.
       self = .rejected(EtcdStatus(code: 16, text: error.description))
     case .timedOut, .outcomeUnknown, .compacted, .watchCanceled, .leaseExpired, .malformedResponse,
       .cancelled:
@@ -98,8 +98,8 @@ extension StoreResult {
 }
 
 extension EtcdStatus {
-  /// Whether the store has certainly not done what it answers so. A member that is shutting down,
-  /// lost its leader or ran out of time may have handed the request on.
+  /// Whether this status guarantees that the request was not applied. A member that is shutting
+  /// down, lost its leader or timed out may already have forwarded the request.
   public var isDefinite: Bool {
     switch code {
     // InvalidArgument, NotFound, AlreadyExists, PermissionDenied, ResourceExhausted,

@@ -1,12 +1,12 @@
 import EtcdAPI
 
-/// When a request may be sent again after it failed. etcd clientv3's rule: what only reads is
-/// repeated on Unavailable, what writes only when no member can have seen it.
+/// Determines when a failed request may be retried. As in etcd's clientv3, reads are retried on
+/// Unavailable, and writes only if no member can have received them.
 public enum RetryRule: Hashable, Sendable {
   case repeatable
   case onlyIfNotSent
-  /// Watches and renewals, which are opened anew: besides Unavailable, Internal stands for a broken
-  /// connection.
+  /// For watches and lease renewals, which are reopened. Both Unavailable and Internal indicate a
+  /// broken connection.
   case stream
 
   enum Decision: Hashable, Sendable {
@@ -29,7 +29,7 @@ public enum RetryRule: Hashable, Sendable {
   }
 }
 
-/// How long to wait before the next attempt.
+/// The backoff between attempts.
 struct RetryDelay: Hashable, Sendable {
   private var failures = 0
   /// Every endpoint is tried once before any wait.
@@ -39,7 +39,7 @@ struct RetryDelay: Hashable, Sendable {
     immediateAttempts = endpoints
   }
 
-  /// 0 for the first attempts, then 25 ms, doubled up to 800 ms.
+  /// Returns zero for the first attempts, then 25 ms, doubling up to 800 ms.
   mutating func next() -> Duration {
     failures += 1
     if failures < immediateAttempts { return .zero }

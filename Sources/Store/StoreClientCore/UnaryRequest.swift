@@ -2,7 +2,7 @@ public import Base
 public import EtcdAPI
 public import Protobuf
 
-/// A request of one message that gets one answer, as it goes out, and when it may be repeated.
+/// An encoded unary request and its retry rule.
 public struct UnaryRequest: Hashable, Sendable {
   public let method: MethodPath
   public let body: Bytes
@@ -44,19 +44,20 @@ public struct UnaryRequest: Hashable, Sendable {
   // MARK: - Leases
 
   public static func leaseGrant(_ request: LeaseGrantRequest) -> UnaryRequest {
-    // Granted twice under a chosen identifier, the second answer would be "already exists"; of two
-    // under identifiers of the store's choice, one only ends unused.
+    // With a caller-chosen ID, a retry would fail with "already exists". If the store chooses the
+    // ID, a duplicate lease only expires unused.
     UnaryRequest(.leaseGrant, request, request.id == 0 ? .repeatable : .onlyIfNotSent)
   }
 
-  /// `isRepeatable`: for who takes "no such lease" for success, as a second revocation finds none.
+  /// Pass `isRepeatable` if the caller treats "lease not found" as success, because a retry may
+  /// return that.
   public static func leaseRevoke(
     _ request: LeaseRevokeRequest, isRepeatable: Bool = false
   ) -> UnaryRequest {
     UnaryRequest(.leaseRevoke, request, isRepeatable ? .repeatable : .onlyIfNotSent)
   }
 
-  /// One renewal: the method is a stream, which one message and one answer make a call.
+  /// One lease renewal. The method is a stream, but is used here for one request and one response.
   public static func leaseKeepAlive(_ request: LeaseKeepAliveRequest) -> UnaryRequest {
     UnaryRequest(.leaseKeepAlive, request, .stream)
   }
@@ -125,7 +126,8 @@ public struct UnaryRequest: Hashable, Sendable {
     UnaryRequest(.hashKV, request, .repeatable)
   }
 
-  /// The store knows a request of an import that it has carried out before.
+  /// The request is repeatable, because the store recognizes an import request that it has already
+  /// applied.
   public static func applyImport(_ request: ImportRequest) -> UnaryRequest {
     UnaryRequest(.importApply, request, .repeatable)
   }

@@ -1,18 +1,19 @@
 import Base
 import EtcdAPI
 
-/// What a watch has delivered, so that a new stream can go on exactly behind it.
+/// Tracks the position of a watch, so that a new stream can resume right after the last delivered
+/// event.
 struct WatchCursor: Hashable, Sendable {
   enum Step: Hashable, Sendable {
     case deliver(WatchBatch)
-    /// The member took the watch.
+    /// The member created the watch.
     case created(revision: Int64)
-    /// This member cannot serve the watch now: ask another one.
+    /// This member cannot serve the watch now, so try another one.
     case reconnect
     case fail(StoreError)
   }
 
-  /// What to ask a member for next: the start revision moves with what was delivered.
+  /// The request for the next stream. Its start revision advances as events are delivered.
   private(set) var request: WatchCreateRequest
   var plantedBug: ClientPlantedBug?
 
@@ -24,7 +25,7 @@ struct WatchCursor: Hashable, Sendable {
     let revision = response.header?.revision ?? 0
     if response.canceled { return .cancel(response) }
     if response.created {
-      // "From now on" must not become a later now on the next stream.
+      // Pin a watch that starts "now" to this revision, so that the next stream misses no events.
       if request.startRevision == 0 { request.startRevision = revision + 1 }
       return .created(revision: revision)
     }
@@ -32,7 +33,7 @@ struct WatchCursor: Hashable, Sendable {
       request.startRevision = max(request.startRevision, last + 1)
       if plantedBug.is(.lastEventRepeated) { request.startRevision = last }
     } else {
-      // Progress: everything up to the header's revision was delivered.
+      // A progress notification: all events up to the header's revision were delivered.
       request.startRevision = max(request.startRevision, revision + 1)
     }
     return .deliver(WatchBatch(response))

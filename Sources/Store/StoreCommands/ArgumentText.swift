@@ -1,7 +1,7 @@
 public import Base
 
-/// Keys and values are bytes, arguments are texts: bytes that are no UTF-8 travel through a text as
-/// private-use scalars, U+10FF00 plus the byte, and come out as they went in.
+/// Converts losslessly between binary keys or values and command-line arguments. A byte that is not
+/// valid UTF-8 is represented by the private-use scalar U+10FF00 plus the byte.
 public enum ArgumentText {
   private static let escapes: ClosedRange<UInt32> = 0x10FF80...0x10FFFF
 
@@ -38,7 +38,7 @@ public enum ArgumentText {
     return Bytes(bytes)
   }
 
-  /// The scalar at the front and its length; nil and 1 where the bytes are no UTF-8.
+  /// Returns the first scalar and its length, or nil and 1 if the bytes are not valid UTF-8.
   private static func firstScalar(_ bytes: ArraySlice<UInt8>) -> (Unicode.Scalar?, Int) {
     for length in 1...4 where bytes.count >= length {
       if let text = String(validating: bytes.prefix(length), as: UTF8.self) {

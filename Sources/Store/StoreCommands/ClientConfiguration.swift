@@ -9,7 +9,7 @@ public struct ClientConfiguration: Hashable, Sendable {
   /// A line for standard error, if the endpoints may not be the ones that the user expects.
   public var notice: String?
 
-  /// Flags that every command of the store's client takes.
+  /// Declares the flags that all store client commands accept.
   public static func declareFlags(_ flags: inout FlagSet) {
     flags.declare(
       "endpoints", .text,
@@ -37,7 +37,7 @@ public struct ClientConfiguration: Hashable, Sendable {
       help: "timeout for the response to a keepalive ping")
   }
 
-  /// Names that the environment may set, behind `KEELSON_` or `ETCDCTL_`.
+  /// The flags that can be set by environment variables with the prefix `KEELSON_` or `ETCDCTL_`.
   public static let environmentFlags = [
     "endpoints", "cacert", "cert", "key", "insecure-skip-tls-verify", "insecure-transport",
     "dial-timeout", "command-timeout", "keepalive-time", "keepalive-timeout", "write-out", "hex",

@@ -26,7 +26,7 @@ extension StoreCommand {
     guard values.operands.isEmpty else {
       throw CommandFailure(.badArguments, "alarm disarm command accepts no arguments")
     }
-    // Member 0 and alarm NONE name nothing: every alarm that is on is disarmed by its own request.
+    // Member 0 and alarm NONE are not wildcards, so each active alarm needs its own request.
     let response = try await session.call { (client) async throws(StoreError) in
       var all = AlarmResponse()
       for alarm in try await client.alarm(AlarmRequest(action: .get)).alarms {
@@ -53,7 +53,7 @@ extension StoreCommand {
     try session.emit { (out) throws(CommandFailure) in
       try session.printer.render(responses, into: &out)
     }
-    // etcdctl ends with 1 and says no more.
+    // etcdctl exits with status 1 and no further message.
     if !failures.isEmpty { throw CommandFailure(.error, "") }
   }
 
@@ -143,22 +143,22 @@ extension CommandSession {
     console.writeError(Bytes(line + "\n"))
   }
 
-  /// The endpoints given, or with `--cluster` those that the members advertise.
+  /// Returns the configured endpoints, or with `--cluster` those that the members advertise.
   fileprivate func endpoints(_ values: FlagValues) async throws(CommandFailure) -> [String] {
     guard values.boolean("cluster") else { return configuration.endpoints }
     let response = try await call { (client) async throws(StoreError) in
       do throws(StoreError) {
         return try await client.memberList()
       } catch .timedOut {
-        // Without a majority the endpoints are asked to find out why. One member's list may be old,
-        // so it is only the second choice.
+        // Without a quorum, the user still needs to query the endpoints. One member's list may be
+        // stale, so it is only the fallback.
         return try await client.memberList(linearizable: false)
       }
     }
     return response.members.flatMap(\.clientURLs)
   }
 
-  /// `body` for every endpoint at once; what it gives, in the endpoints' order.
+  /// Runs `body` for all endpoints concurrently, and returns the results in endpoint order.
   fileprivate func concurrently<Value: Sendable>(
     _ endpoints: [String], _ body: @escaping @Sendable (String) async -> Value
   ) async -> [Value] {
@@ -192,7 +192,7 @@ extension CommandSession {
     return (responses, failures)
   }
 
-  /// Returns the status of every endpoint that answers; fails only where none does.
+  /// Returns the status of every endpoint that responds. Fails only if none does.
   func statuses() async throws(CommandFailure) -> [EndpointResponse<StatusResponse>] {
     let results = await concurrently(configuration.endpoints) { endpoint in
       await call(endpoint) { (client) async throws(StoreError) in try await client.status() }
@@ -229,7 +229,7 @@ extension CommandSession {
       do throws(StoreError) {
         _ = try await client.get("health")
       } catch .status(.permissionDenied) {
-        // That the key may not be read is an answer too.
+        // A permission error also shows that the endpoint is serving requests.
       }
       return try await client.alarm(AlarmRequest(action: .get)).alarms
     }

@@ -13,7 +13,7 @@ public typealias RecordDecoder = @Sendable (_ key: Bytes, _ value: Bytes) -> JSO
 public typealias BucketReader =
   @Sendable (_ snapshot: borrowing FileDescriptor, _ bucket: Bytes) throws -> [Bytes: Bytes]
 
-/// What a command of the store's client may touch outside: the shell hands it in.
+/// The I/O and environment that a store client command can use. The executable provides it.
 public struct CommandConsole: Sendable {
   /// The loop on which the command runs.
   public var loop: EventLoop
@@ -23,17 +23,18 @@ public struct CommandConsole: Sendable {
   /// The process's environment.
   public var environment: [String: String]
   public var isRoot: Bool
-  /// Standard output is a terminal.
+  /// Whether standard output is a terminal.
   public var isTerminal: Bool
   public var write: @Sendable (Bytes) -> Void
   public var writeError: @Sendable (Bytes) -> Void
-  /// Standard input, line by line without line breaks; ends where the input ends.
+  /// Reads standard input line by line, without the line breaks.
   public var lines: @Sendable () -> AsyncStream<String>
-  /// Standard input to its end.
+  /// Reads all of standard input.
   public var readAll: @Sendable () -> Bytes
-  /// nil where there is no such file; fails with the reason where it cannot be read.
+  /// Reads a file. Returns nil if it does not exist, and throws if it cannot be read.
   public var readFile: @Sendable (String) throws(CommandFailure) -> Bytes?
-  /// Runs a program to its end with this process's output; `NAME=value` joins the environment.
+  /// Runs a program to completion with this process's output. The second argument adds `NAME=value`
+  /// environment variables.
   public var runProgram: @Sendable ([String], [String]) async throws(CommandFailure) -> Void
   public var connect: @Sendable (ClientConfiguration) throws(StoreError) -> StoreClient
   /// Whether a server listens on a port of 127.0.0.1. Nil if the console has no network.

@@ -1,6 +1,6 @@
 import EtcdAPI
 
-/// Why a command ends without success: what it prints on standard error, and its exit code.
+/// The failure of a command: its message for standard error, and its exit code.
 public struct CommandFailure: Error, Hashable, Sendable {
   /// etcdctl's exit codes.
   public enum Code: Int32, Sendable {
@@ -14,11 +14,12 @@ public struct CommandFailure: Error, Hashable, Sendable {
   }
 
   public let code: Code
-  /// The exit status of the process. It is `code`, except after a program that a verb ran.
+  /// The exit status of the process. It is `code`, unless it comes from a program that the command
+  /// ran.
   public private(set) var exitStatus: Int32
-  /// As etcdctl words it, without its `Error: `.
+  /// The message in etcdctl's wording, without the `Error: ` prefix.
   public let message: String
-  /// What the user can do about it.
+  /// The suggested fix.
   public let hint: String?
 
   public init(_ code: Code, _ message: String, hint: String? = nil) {

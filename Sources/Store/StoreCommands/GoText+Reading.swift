@@ -1,11 +1,11 @@
 import Base
 
-/// etcdctl reads the texts of a transaction, and prints ids, in these ways.
+/// Parses transaction strings and formats IDs as etcdctl does.
 extension GoText {
-  // MARK: - Quoted texts
+  // MARK: - Quoted strings
 
-  /// Reads a double-quoted or back-quoted text at the front of `text` (`%q` of fmt.Sscanf); nil,
-  /// and nothing is taken, where there is none.
+  /// Consumes a double-quoted or back-quoted string at the start of `text` (`%q` of fmt.Sscanf).
+  /// Returns nil and consumes nothing if there is none.
   static func consumeQuoted(from text: inout Substring) -> Bytes? {
     var rest = text
     guard let quote = rest.popFirst(), quote == "\"" || quote == "`" else { return nil }
@@ -25,7 +25,7 @@ extension GoText {
     return nil
   }
 
-  /// What stands behind a backslash.
+  /// Consumes the escape sequence after a backslash.
   private static func consumeEscape(from text: inout Substring) -> [UInt8]? {
     guard let letter = text.popFirst() else { return nil }
     switch letter {
@@ -69,16 +69,16 @@ extension GoText {
 
   // MARK: - Numbers
 
-  /// `%x` of a lease or member.
+  /// Formats a lease or member ID like `%x`.
   static func hex(_ number: UInt64) -> String { String(number, radix: 16) }
 
-  /// `%016x` of a lease.
+  /// Formats a lease ID like `%016x`.
   static func hex16(_ number: Int64) -> String {
     let digits = String(UInt64(bitPattern: number), radix: 16)
     return String(repeating: "0", count: 16 - digits.count) + digits
   }
 
-  /// strconv.ParseInt's complaint, for messages that carry it.
+  /// Returns the error message of strconv.ParseInt for `text`.
   static func parseIntError(_ text: String) -> String {
     let digits = text.drop { $0 == "-" || $0 == "+" }
     let isNumber = !digits.isEmpty && digits.allSatisfy { $0.isASCII && $0.isNumber }
@@ -86,7 +86,7 @@ extension GoText {
     return "strconv.ParseInt: parsing \(quoted(text)): \(reason)"
   }
 
-  /// go-humanize's Bytes: decimal units, one decimal below 10.
+  /// Formats a size like go-humanize's Bytes: decimal units, with one decimal place below 10.
   static func humanized(_ bytes: Int64) -> String {
     let units = ["B", "kB", "MB", "GB", "TB", "PB", "EB"]
     var value = Double(max(bytes, 0))

@@ -1,10 +1,9 @@
 import Base
 import EtcdAPI
 
-/// The flags of `get`, `put` and `del`, and the requests that they make: also those of
-/// transactions.
+/// The flags of `get`, `put` and `del`, and the requests built from them. Also used by `txn`.
 enum KeyArguments {
-  /// A range and how much of its answer to show.
+  /// A range request and its output option.
   struct Get: Hashable, Sendable {
     var request: RangeRequest
     var valueOnly: Bool
@@ -92,7 +91,7 @@ enum KeyArguments {
     case "VERSION": request.sortTarget = .version
     default: throw CommandFailure(.badFeature, "bad sort target \(target)")
     }
-    // Keys come in ascending order by themselves (clientv3 WithSort).
+    // Keys are in ascending order by default (see clientv3's WithSort).
     if request.sortTarget == .key && request.sortOrder == .ascend { request.sortOrder = .none }
   }
 
@@ -109,8 +108,8 @@ enum KeyArguments {
     flags.declare("ignore-lease", .boolean, help: "update the key using its current lease")
   }
 
-  /// `input`: standard input to its end, asked for where the value is not given; nil where there is
-  /// none to read.
+  /// `input` reads all of standard input, and is called only if no value is given. It returns nil
+  /// if standard input is unavailable.
   static func put(
     _ values: FlagValues, input: () throws(CommandFailure) -> Bytes?
   ) throws(CommandFailure) -> PutRequest {
@@ -165,8 +164,8 @@ enum KeyArguments {
 
   // MARK: - Ranges
 
-  /// The key and range end that operands, `--prefix` and `--from-key` name. `extraOperands`:
-  /// whether etcdctl overlooks operands behind the second.
+  /// Returns the key and range end given by the operands, `--prefix` and `--from-key`. If
+  /// `extraOperands` is set, operands after the second are ignored, as in etcdctl.
   static func keyRange(
     _ values: FlagValues, command: String, extraOperands: Bool
   ) throws(CommandFailure) -> (key: Bytes, end: Bytes) {

@@ -23,7 +23,7 @@ extension StoreCommand {
     style.valueOnly = get.valueOnly
     let printer = ResponsePrinter(style)
     if style.format == .table { throw style.format.unsupported }
-    // What is not shown need not be sent: a value-only list of keys is a list of blank lines.
+    // A count-only request returns no keys, so `keysOnly` is not needed.
     get.request.keysOnly = get.request.keysOnly && !get.request.countOnly
     let request = get.request
     if values.boolean("wait") { try await session.awaitKey(of: request, values) }

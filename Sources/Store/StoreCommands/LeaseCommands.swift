@@ -109,7 +109,7 @@ extension CommandSession {
     }
   }
 
-  /// Like `call`, with etcdctl's words around the store's.
+  /// Like `call`, but wraps the store's error message in etcdctl's prefix.
   fileprivate func call<Response>(
     prefix: String, _ body: (StoreClient) async throws(StoreError) -> Response
   ) async throws(CommandFailure) -> Response {

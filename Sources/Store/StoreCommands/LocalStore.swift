@@ -1,7 +1,7 @@
 import Base
 import Linux
 
-/// The store on this host, for a client that was given no endpoints. It is the first of:
+/// Finds the store on this host for a client without configured endpoints. It is the first of:
 ///
 /// 1. the store that `client.json` names, whether it runs or not;
 /// 2. members that listen on the ports 12379, 22379 and 32379;

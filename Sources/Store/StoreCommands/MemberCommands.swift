@@ -2,7 +2,7 @@ import Base
 import EtcdAPI
 import StoreClient
 
-/// The verbs that list and change members. They take a member's id, name or peer URL.
+/// The subcommands that list and change members. They accept a member's ID, name or peer URL.
 extension StoreCommand {
   static let memberCommands: [StoreCommand] = [
     memberList, memberAdd, memberRemove, memberUpdate, memberPromote, memberReplace,

@@ -5,7 +5,7 @@ import JSON
 enum OutputFormat: String, Hashable, Sendable {
   case simple, json, fields, table, protobuf
 
-  /// - Throws: what etcdctl says of a format that it does not know.
+  /// - Throws: etcdctl's error for an unknown format.
   init(parsing text: String) throws(CommandFailure) {
     guard let format = OutputFormat(rawValue: text) else {
       throw CommandFailure(
@@ -20,10 +20,10 @@ enum OutputFormat: String, Hashable, Sendable {
   }
 }
 
-/// How values are shown.
+/// The output options of a command.
 struct OutputStyle: Sendable {
   var format: OutputFormat = .simple
-  /// `--hex`: keys and values as `\x61\x62` where the format is simple.
+  /// `--hex`: the simple format prints keys and values as `\x61\x62`.
   var isHex = false
   /// `--print-value-only`
   var valueOnly = false

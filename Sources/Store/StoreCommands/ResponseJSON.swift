@@ -2,7 +2,7 @@ import Base
 import EtcdAPI
 import JSON
 
-/// The members of an object as Go's encoding/json writes a struct whose tags say `omitempty`.
+/// Builds a JSON object as Go's encoding/json writes a struct with `omitempty` tags.
 struct GoObject {
   private(set) var object = JSONObject()
 
@@ -38,7 +38,7 @@ struct GoObject {
     if let header { object["header"] = header.goJSON }
   }
 
-  /// Go embeds the header in lease responses: its members stand beside the others.
+  /// Adds the header's fields at the top level, because Go embeds the header in lease responses.
   mutating func embed(_ header: ResponseHeader?) {
     let header = header ?? ResponseHeader()
     add("cluster_id", nonzero: header.clusterID)
@@ -50,7 +50,7 @@ struct GoObject {
   var value: JSONValue { .object(object) }
 }
 
-/// `{}` with what `build` adds.
+/// Returns the object that `build` creates.
 private func goObject(_ build: (inout GoObject) -> Void) -> JSONValue {
   var object = GoObject()
   build(&object)
@@ -132,7 +132,7 @@ extension WatchBatch {
   }
 }
 
-/// What etcdctl prints of a watch response; unlike other messages its Go struct has no tags.
+/// Returns etcdctl's JSON for a watch response. Unlike other messages, its Go struct has no tags.
 func watchJSON(
   header: ResponseHeader, events: [Event], compactRevision: Int64, isCanceled: Bool
 ) -> JSONValue {

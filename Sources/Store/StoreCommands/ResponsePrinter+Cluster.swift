@@ -3,9 +3,9 @@ import EtcdAPI
 import JSON
 import Protobuf
 
-/// One endpoint's answer among those of several.
+/// The response of one endpoint, for commands that query several.
 struct EndpointResponse<Response: Hashable & Sendable>: Hashable, Sendable {
-  /// As the user wrote it.
+  /// The endpoint as the user wrote it.
   let endpoint: String
   let response: Response
 }
@@ -14,7 +14,7 @@ struct EndpointResponse<Response: Hashable & Sendable>: Hashable, Sendable {
 struct EndpointHealth: Hashable, Sendable {
   let endpoint: String
   let latency: Duration
-  /// nil: healthy.
+  /// The error message, or nil if the endpoint is healthy.
   let error: String?
 }
 
@@ -22,7 +22,7 @@ extension ResponsePrinter {
   func render(_ response: AlarmResponse, into out: inout ByteBuffer) throws(CommandFailure) {
     switch style.format {
     case .simple:
-      // Go prints the message in its text form, with a space at the end.
+      // Match Go's text form of the message, which ends with a space.
       for alarm in response.alarms {
         out.writeLine("memberID:\(alarm.memberID) alarm:\(alarm.alarm.goText) ")
       }
@@ -146,7 +146,7 @@ extension ResponsePrinter {
     }
   }
 
-  /// In the simple format the unhealthy ones go to standard error, as etcdctl 3.6 does it.
+  /// In the simple format, unhealthy endpoints are printed to standard error, as in etcdctl 3.6.
   func render(
     _ health: [EndpointHealth], into out: inout ByteBuffer, errors: inout ByteBuffer
   ) throws(CommandFailure) {

@@ -1,7 +1,7 @@
 import Base
 import EtcdAPI
 
-/// `"Name" : value` a line, strings in Go's quotes.
+/// The `fields` format: one `"Name" : value` per line, with strings quoted as in Go.
 extension ResponsePrinter {
   func renderFields(_ response: RangeResponse, into out: inout ByteBuffer) {
     renderHeader(response.header, into: &out)

@@ -27,7 +27,7 @@ extension ResponsePrinter {
     }
   }
 
-  /// `withKeys`: whether the keys were asked for.
+  /// `withKeys` is whether the lease's keys were requested.
   func render(
     _ response: LeaseTimeToLiveResponse, withKeys: Bool, into out: inout ByteBuffer
   ) throws(CommandFailure) {

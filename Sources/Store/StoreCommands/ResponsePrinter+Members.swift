@@ -2,13 +2,13 @@ import Base
 import EtcdAPI
 import JSON
 
-/// What a change did to a member, and who the members are behind it.
+/// The result of a membership change: the affected member and the new member list.
 struct MemberOutcome {
-  /// The words between the member and the cluster, such as "added to".
+  /// The phrase between the member and the cluster in the output, such as "added to".
   let verb: String
   let member: Member
   let list: MemberListResponse
-  /// The name under which a member that was added is to start.
+  /// The name with which an added member must be started.
   var newName: String?
 
   init(_ verb: String, _ member: Member, _ header: ResponseHeader?, _ members: [Member]) {
@@ -32,7 +32,7 @@ extension ResponsePrinter {
     out.writeLine("Member \(member) \(outcome.verb) cluster \(cluster)")
     guard let name = outcome.newName else { return }
     let initialCluster = outcome.list.members.flatMap { member in
-      // One that never started has no name, and --initial-cluster needs some.
+      // A member that never started has no name, but --initial-cluster requires one.
       let memberName = member.name.isEmpty ? GoText.hex(member.id) : member.name
       return member.peerURLs.map { "\(member.id == outcome.member.id ? name : memberName)=\($0)" }
     }

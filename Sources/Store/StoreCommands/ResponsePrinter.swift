@@ -21,7 +21,7 @@ struct ResponsePrinter: Sendable {
     }
   }
 
-  /// A count alone: what `--count-only` asks for.
+  /// Renders only the count, for `--count-only`.
   func render(count response: RangeResponse, into out: inout ByteBuffer) throws(CommandFailure) {
     switch style.format {
     case .simple: out.writeLine("\(response.count)")

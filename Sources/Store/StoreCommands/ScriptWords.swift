@@ -1,9 +1,9 @@
 import Base
 
-/// The words of a line of a transaction or of an interactive watch, as etcdctl cuts them: double
-/// quotes with escapes, single quotes without, other words up to the next space.
+/// Splits a line of a transaction or interactive watch into words, as etcdctl does. Double quotes
+/// allow escapes, single quotes do not, and unquoted words end at white space.
 enum ScriptWords {
-  /// - Throws: where a double-quoted word has an escape that Go does not know.
+  /// - Throws: if a double-quoted word contains an escape that is invalid in Go.
   static func split(_ line: String) throws(CommandFailure) -> [String] {
     var words: [String] = []
     var rest = Substring(line)
@@ -36,7 +36,7 @@ enum ScriptWords {
     return words
   }
 
-  /// The quote that ends the double-quoted word at the front; nil where there is none.
+  /// Returns the index of the closing quote of the word at the start, or nil if there is none.
   private static func closingQuote(of text: Substring) -> Substring.Index? {
     var index = text.index(after: text.startIndex)
     while index < text.endIndex {

@@ -13,7 +13,7 @@ extension StoreCommand {
       throw CommandFailure(.badArguments, "snapshot save expects one argument: the file to write")
     }
     let path = values.operands[0]
-    // A member that is cut off would send an old state.
+    // Use the most up-to-date member, because a partitioned one would send stale data.
     let newest = try await session.statuses().max {
       $0.response.raftAppliedIndex < $1.response.raftAppliedIndex
     }
@@ -23,7 +23,8 @@ extension StoreCommand {
   }
 }
 
-/// A backup on its way to disk. It takes its name only when it is whole, checked and durable.
+/// A backup being written to a temporary file, which is renamed once it is complete, verified and
+/// synced.
 private final class PartialBackupFile {
   private let path: String
   private let file: FileDescriptor

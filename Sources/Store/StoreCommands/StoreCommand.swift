@@ -2,15 +2,15 @@ public import Base
 import EtcdAPI
 import StoreClient
 
-/// One verb of the store's client: its flags and what it does.
+/// One subcommand of `keelson store`: its flags and its implementation.
 public struct StoreCommand: Sendable {
-  /// `["lease", "grant"]`
+  /// The words of the command name, such as `["lease", "grant"]`.
   public let path: [String]
   public let aliases: [String]
-  /// One line.
+  /// A one-line description.
   public let summary: String
   let operands: String
-  /// What follows `--` is a program with its arguments, not further operands.
+  /// Whether the arguments after `--` are a program to run instead of further operands.
   let takesProgram: Bool
   let declare: @Sendable (inout FlagSet) -> Void
   let body: @Sendable (FlagValues, CommandSession) async throws(CommandFailure) -> Void
@@ -30,7 +30,7 @@ public struct StoreCommand: Sendable {
     self.body = body
   }
 
-  /// All verbs, in the order in which `help` lists them.
+  /// All subcommands, in the order in which `help` lists them.
   public static let all: [StoreCommand] =
     [.get, .put, .delete, .txn, .compact, .defragment, .watch] + leaseCommands + alarmCommands
     + [.lock, .elect] + authCommands + userCommands + roleCommands + memberCommands
@@ -38,8 +38,8 @@ public struct StoreCommand: Sendable {
     + downgradeCommands + [.version]
     + certificateRolesCommands + [.diff]
 
-  /// Moves flags from before the verb to after it, because etcdctl accepts them in both places:
-  /// `-w table endpoint --cluster status` becomes `endpoint status -w table --cluster`.
+  /// Moves flags from before the subcommand to after it, because etcdctl accepts both: `-w table
+  /// endpoint --cluster status` becomes `endpoint status -w table --cluster`.
   public static func subcommandFirst(_ arguments: [String]) -> [String] {
     var shared = FlagSet(command: "store")
     declareShared(&shared)
@@ -73,7 +73,7 @@ public struct StoreCommand: Sendable {
         + "output is a terminal)")
   }
 
-  /// The verb's own flags, and those that all verbs share.
+  /// The subcommand's own flags, and those that all subcommands share.
   public var flags: FlagSet {
     var flags = FlagSet(
       command: "keelson store " + path.joined(separator: " "), operands: operands,
@@ -83,7 +83,7 @@ public struct StoreCommand: Sendable {
     return flags
   }
 
-  /// Runs the verb; gives etcdctl's exit code.
+  /// Runs the subcommand and returns etcdctl's exit code.
   public func run(_ arguments: [String], _ console: CommandConsole) async -> Int32 {
     let (ownArguments, program) = takesProgram ? Self.split(arguments) : (arguments, [])
     if ownArguments.contains("--help") || ownArguments.contains("-h") {
@@ -104,8 +104,8 @@ public struct StoreCommand: Sendable {
     _ arguments: [String], _ environment: [String: String]
   ) throws(CommandFailure) -> FlagValues {
     let flags = flags
-    // Only what concerns the connection and the format comes from outside: `KEELSON_PREFIX` must
-    // not turn a `del` into one of a whole prefix.
+    // Only connection and format flags are read from the environment: `KEELSON_PREFIX` must not
+    // make `del` delete an entire prefix.
     var settings: [String: String] = [:]
     for flag in ClientConfiguration.environmentFlags
       + ClientConfiguration.subcommandEnvironmentFlags
@@ -121,19 +121,19 @@ public struct StoreCommand: Sendable {
     }
   }
 
-  /// What stands before and behind the first `--`.
+  /// Splits the arguments at the first `--`.
   private static func split(_ arguments: [String]) -> (own: [String], program: [String]) {
     guard let index = arguments.firstIndex(of: "--") else { return (arguments, []) }
     return (Array(arguments[..<index]), Array(arguments[(index + 1)...]))
   }
 }
 
-/// One run of a verb.
+/// The context of one run of a subcommand.
 struct CommandSession: Sendable {
   let console: CommandConsole
   let configuration: ClientConfiguration
   let printer: ResponsePrinter
-  /// What stood behind `--`.
+  /// The arguments after `--`.
   let program: [String]
 
   init(
@@ -155,12 +155,12 @@ struct CommandSession: Sendable {
     self.configuration = configuration
   }
 
-  /// A client of all endpoints.
+  /// Returns a client for all endpoints.
   func client() throws(CommandFailure) -> StoreClient {
     try client(configuration)
   }
 
-  /// A client of one endpoint alone.
+  /// Returns a client for a single endpoint.
   func client(of endpoint: String) throws(CommandFailure) -> StoreClient {
     var single = configuration
     single.endpoints = [endpoint]
@@ -175,7 +175,7 @@ struct CommandSession: Sendable {
     }
   }
 
-  /// Asks and translates the store's error.
+  /// Runs `body` with a client, and converts a `StoreError` to a `CommandFailure`.
   func call<Response>(
     failingWith code: CommandFailure.Code? = nil,
     _ body: (StoreClient) async throws(StoreError) -> Response
@@ -189,7 +189,7 @@ struct CommandSession: Sendable {
     }
   }
 
-  /// Writes on standard output what `build` makes.
+  /// Writes the output of `build` to standard output.
   func emit(
     _ build: (inout ByteBuffer) throws(CommandFailure) -> Void
   ) throws(CommandFailure) {
@@ -212,7 +212,7 @@ extension FlagValues {
 }
 
 extension FlagSet {
-  /// Whether `argument` (`--hex`) alone is a whole flag: parsing it with nothing behind it works.
+  /// Returns whether `argument`, such as `--hex`, is a flag that needs no value.
   fileprivate func isBoolean(_ argument: String) -> Bool {
     (try? parse([argument])) != nil
   }

@@ -1,13 +1,13 @@
 import Base
 import EtcdAPI
 
-/// A transaction as etcdctl's `txn` reads it: compares, a blank line, what to do on success, a
-/// blank line, what to do on failure, a blank line.
+/// Parses a transaction in the format of etcdctl's `txn`: comparisons, success requests and failure
+/// requests, each followed by a blank line.
 struct TransactionScript: Hashable, Sendable {
   enum Section: Hashable, Sendable, CaseIterable {
     case compares, success, failure
 
-    /// What `--interactive` prints before the section.
+    /// The prompt that `--interactive` prints before the section.
     var prompt: String {
       switch self {
       case .compares: "compares:"
@@ -21,7 +21,7 @@ struct TransactionScript: Hashable, Sendable {
   /// The section that the next line belongs to; nil once the script is complete.
   private(set) var section: Section? = .compares
 
-  /// - Throws: etcdctl's message for a line that cannot be read.
+  /// - Throws: etcdctl's error message for a malformed line.
   mutating func append(line: String) throws(CommandFailure) {
     guard let section else { return }
     let line = line.trimmingSpace
@@ -42,7 +42,7 @@ struct TransactionScript: Hashable, Sendable {
 }
 
 extension String {
-  /// Without white space at both ends.
+  /// The string without leading and trailing white space.
   fileprivate var trimmingSpace: String {
     let front = drop(while: \.isWhitespace)
     guard let last = front.lastIndex(where: { !$0.isWhitespace }) else { return "" }
@@ -51,7 +51,7 @@ extension String {
 }
 
 extension Compare {
-  /// `target("key") operator "value"`; lease values are hexadecimal.
+  /// Parses `target("key") operator "value"`. Lease values are hexadecimal.
   init(script line: String) throws(CommandFailure) {
     func malformed(_ reason: String) -> CommandFailure {
       CommandFailure(
@@ -110,7 +110,7 @@ extension Compare.CompareResult {
 }
 
 extension RequestOp {
-  /// `get`, `put` or `del` with the flags of the commands.
+  /// Parses a `get`, `put` or `del` line, which accepts the flags of that command.
   init(script line: String) throws(CommandFailure) {
     let words = try ScriptWords.split(line)
     guard words.count >= 2 else {

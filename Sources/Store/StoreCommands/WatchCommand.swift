@@ -2,12 +2,12 @@ import Base
 import EtcdAPI
 import StoreClient
 
-/// What `watch` was asked to watch.
+/// The parsed arguments of `watch`.
 struct WatchArguments: Hashable, Sendable {
   var request: WatchCreateRequest
-  /// Run for every event.
+  /// The program to run for every event.
   var program: [String]
-  /// Whether signs of progress are printed.
+  /// Whether progress notifications are printed.
   var showsProgress: Bool
 
   static func declare(_ flags: inout FlagSet) {
@@ -64,7 +64,7 @@ extension StoreCommand {
     } else {
       var arguments = try WatchArguments(
         values, program: session.program, environment: session.console.environment)
-      // Where its start moves with the store, a quiet watch outlives compactions and lost members.
+      // Progress notifications let an idle watch resume after a compaction or a member failure.
       arguments.request.progressNotify = true
       try await session.follow(client.watch(arguments.request), arguments)
     }
@@ -72,7 +72,7 @@ extension StoreCommand {
 }
 
 extension CommandSession {
-  /// Prints events until the watch ends, or a program that was to be run for one fails.
+  /// Prints events until the watch ends or the per-event program fails.
   fileprivate func follow(
     _ watch: StoreWatch, _ arguments: WatchArguments
   ) async throws(CommandFailure) {
@@ -116,7 +116,7 @@ extension CommandSession {
     }
   }
 
-  /// Says as etcdctl does why the store ended the watch.
+  /// Reports why the store ended the watch, as etcdctl does.
   private func end(with error: StoreError) throws(CommandFailure) {
     switch error {
     case .compacted(let oldest):
@@ -141,7 +141,7 @@ extension CommandSession {
     }
   }
 
-  /// `watch [flags] key [range_end] [-- program]` and `progress`, a line each.
+  /// Reads one request per line: `watch [flags] key [range_end] [-- program]` or `progress`.
   fileprivate func watchInteractively(_ client: StoreClient) async throws(CommandFailure) {
     let failure = await withTaskGroup(of: CommandFailure?.self) { group in
       var watches: [StoreWatch] = []
@@ -149,7 +149,7 @@ extension CommandSession {
         do throws(CommandFailure) {
           switch try interpret(line) {
           case .watch(var arguments):
-            // Those that `progress` asks for.
+            // Print the notifications that `progress` requests.
             arguments.showsProgress = true
             let watch = client.watch(arguments.request)
             watches.append(watch)

@@ -3,24 +3,24 @@ import EventLoop
 import Linux
 import StoreServerCore
 
-/// Keeps a member's mark beyond the end of its process.
+/// Stores a member's `AppliedMark` so that it survives the process.
 ///
-/// While the process runs, the mark stands in a page of memory that the system keeps until the
-/// machine stops (tmpfs): the loop writes it without waiting for a disk, and a kill leaves it
-/// exactly as it was. A process that ends in order moves it to `applied` in the data directory, for
-/// a machine that starts anew. One that loses its power leaves none.
+/// While the process runs, the mark is in a tmpfs page, which lasts until the machine stops. The
+/// event loop writes it without waiting for a disk, and it survives a kill. A clean shutdown moves
+/// it to `applied` in the data directory, where it survives a reboot. After a power loss there is
+/// no mark.
 final class AppliedMarkFile {
   private static let sharedMemoryDirectory = "/dev/shm"
 
-  /// What the last process left.
+  /// The mark that the previous process left.
   let previous: AppliedMark?
   private let directory: String
   private let logger: Logger
-  /// Opened by the first mark: then the directory is a member's for sure. Absent where the machine
-  /// has no such memory: then a restart behind a kill waits for a leader.
+  /// Opened at the first write, when the directory is certain to belong to a member. Nil if tmpfs
+  /// is unavailable, in which case a restart after a kill must wait for a leader.
   private lazy var page = openPage()
   private var last: AppliedMark?
-  /// The slot that the next mark takes; the other one holds the last.
+  /// The slot for the next mark. The other slot holds the latest one.
   private var slot = 0
 
   private var shutdownFile: String { directory + "/applied" }
@@ -33,16 +33,16 @@ final class AppliedMarkFile {
     let fromMemory = Self.pageFile(of: dataDirectory).map(Self.contents) ?? Bytes()
     previous = AppliedMark.latest(in: Bytes(fromMemory.array + fromDisk.array))
     if let previous { write(previous) }
-    // What this process applies makes it old.
+    // Delete the file, because it becomes stale as soon as this process applies an entry.
     if !fromDisk.isEmpty {
       try Files.remove(shutdownPath)
       try Files.syncDirectory(dataDirectory)
     }
   }
 
-  /// By the directory's own number and by when it became a member's: a mark of another member, of a
-  /// copy or of one that was here before would call entries committed that are not. Nil before it
-  /// is a member's.
+  /// Returns the path of the tmpfs file, or nil if the directory has no member yet. The name
+  /// includes the directory's inode and the member's creation time, because the mark of another
+  /// member, a copy or a predecessor would declare uncommitted entries committed.
   static func pageFile(of directory: String) -> String? {
     do {
       let (directoryStatus, member) = (
@@ -60,7 +60,7 @@ final class AppliedMarkFile {
     (try? isOwnedByCurrentUser(file) ? Files.read(file) : Bytes()) ?? Bytes()
   }
 
-  /// Everybody may make files in that memory: another user's must not tell what is committed.
+  /// Any user can create files in tmpfs, so another user's file must not be trusted.
   private static func isOwnedByCurrentUser(_ file: String) throws(Errno) -> Bool {
     let status = try Files.status(file, followLinks: false)
     return status.kind == .file && status.owner == Machine.userID
@@ -91,7 +91,7 @@ final class AppliedMarkFile {
     slot = 1 - slot
   }
 
-  /// The process ends in order, and writes nothing more.
+  /// Moves the mark to the data directory at a clean shutdown. No write may follow.
   func saveToDisk() throws(Errno) {
     guard let last else { return }
     try Files.replace(shutdownFile, with: last.encoded)

@@ -3,10 +3,10 @@ public import EtcdAPI
 public import KVStore
 public import StoreServerCore
 
-/// The calls that clients have open.
+/// Tracks the open calls of clients.
 ///
-/// A value between sockets and core: it tells what the core hears of each call, and which ones may
-/// still be answered.
+/// It converts socket activity to events for the core, and records which calls can still receive a
+/// response.
 public struct CallTable: Sendable {
   private struct Call {
     let method: Method
@@ -18,16 +18,15 @@ public struct CallTable: Sendable {
 
   public init() {}
 
-  /// Calls that are open.
   public var callCount: Int { calls.count }
 
-  /// Those of them that end only when somebody ends them, in the order in which they began.
+  /// The open long-lived streams, ordered by connection and stream ID.
   public var openStreams: [RequestOrigin] {
     calls.keys.filter { calls[$0]?.method.isLongLived == true }
       .sorted { ($0.connection, $0.stream) < ($1.connection, $1.stream) }
   }
 
-  // MARK: - What clients do
+  // MARK: - Client events
 
   public mutating func opened(
     _ origin: RequestOrigin, _ method: Method, identity: ClientIdentity?
@@ -36,8 +35,8 @@ public struct CallTable: Sendable {
     precondition(replaced == nil, "a stream carries one call")
   }
 
-  /// Takes a message; nil: its call is over. Throws what the call must end with instead: a unary
-  /// call has one request.
+  /// Returns the core's event for a request message, or nil if the call has ended. Throws if a
+  /// unary call receives a second message.
   public mutating func received(
     _ body: Bytes, on origin: RequestOrigin
   ) throws(EtcdStatus) -> ClientEvent? {
@@ -50,7 +49,7 @@ public struct CallTable: Sendable {
     return .request(origin, call.method, call.identity, body: body)
   }
 
-  /// The client sends no more. Throws what the call must end with: a unary call has a request.
+  /// Handles the end of the client's messages. Throws if a unary call has received no request.
   public func halfClosed(_ origin: RequestOrigin) throws(EtcdStatus) -> ClientEvent? {
     guard let call = calls[origin] else { return nil }
     if call.method.isStream { return .halfClosed(origin, call.method) }
@@ -58,30 +57,30 @@ public struct CallTable: Sendable {
     return nil
   }
 
-  /// The call is over and the core did not end it, which hears of it by `.closed`: the client is
-  /// gone, or was sent a status here. Nil: it was over before.
+  /// Removes a call that the core did not end, because the client left or the server rejected it.
+  /// The core must then be sent `.closed`. Returns nil if the call had already ended.
   public mutating func closed(_ origin: RequestOrigin) -> Method? {
     calls.removeValue(forKey: origin)?.method
   }
 
-  // MARK: - What the core does
+  // MARK: - Core events
 
   public func method(of origin: RequestOrigin) -> Method? { calls[origin]?.method }
 
-  /// The core ends the call; nil where it is over already.
+  /// Removes a call that the core has ended. Returns nil if it had already ended.
   public mutating func ended(_ origin: RequestOrigin) -> Method? {
     calls.removeValue(forKey: origin)?.method
   }
 }
 
 extension EtcdStatus {
-  /// A unary call brought a second request (grpc-go: cardinality violation).
+  /// A unary call received a second request (grpc-go: cardinality violation).
   static let tooManyMessages = EtcdStatus(
     code: 13, text: "grpc: a unary call has exactly one request message")
   static let noMessage = EtcdStatus(
     code: 13, text: "grpc: the call ended without a request message")
 
-  /// Returns what grpc-go says in place of a message above etcd's limit.
+  /// Returns grpc-go's error for a message that exceeds etcd's size limit.
   static func tooLong(byteCount: Int) -> EtcdStatus {
     EtcdStatus(
       code: 8, text: "grpc: trying to send message larger than max (\(byteCount) vs. \(Int32.max))")

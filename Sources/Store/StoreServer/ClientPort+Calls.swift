@@ -17,7 +17,7 @@ extension ClientPort {
   /// The cache of identities is cleared at this size.
   private static let identitiesMax = 4_096
 
-  /// Opens a call and determines the caller's identity. Throws the status of a refused call.
+  /// Opens a call and determines the caller's identity. Throws the status of a rejected call.
   ///
   /// `metadata` has gRPC's names: the gateway removes the prefix `Grpc-Metadata-` from its headers.
   func open(
@@ -43,12 +43,13 @@ extension ClientPort {
     return ticksWithoutLeader < electionTicks && owner.isConnectedToQuorum
   }
 
-  /// Whether a call must go to another member. Calls that diagnose or repair the cluster need not.
+  /// Whether a call must go to another member. Calls that diagnose or repair the cluster are
+  /// exempt.
   func redirects(_ method: Method) -> Bool {
     redirectsClients && ![.status, .memberList, .authenticate, .moveLeader].contains(method)
   }
 
-  /// Refuses new calls and ends the open streams while the member's own disk is not responding.
+  /// Rejects new calls and ends the open streams while the member's own disk is not responding.
   func stallChanged(_ stall: Stall?) {
     redirectsClients = stall == .ownDisk
     guard redirectsClients else { return }
@@ -85,10 +86,10 @@ extension ClientPort {
     }
   }
 
-  /// Tells the core that a congested call can take output again.
+  /// Notifies the core that a congested call is writable again.
   func resume(_ origin: RequestOrigin) {
-    // In the next loop iteration. Otherwise a fast reader of a watch that is catching up would
-    // make each step cause another one, and starve other clients.
+    // Wait for the next loop iteration. Otherwise a fast reader of a watch that is catching up
+    // would make each step cause another one, and starve other clients.
     loop.submitLocally { [weak self] in
       guard let self, calls.method(of: origin) != nil else { return }
       owner?.handle(.writable(origin))
@@ -145,7 +146,7 @@ extension ClientPort {
     var newIdentity = ClientIdentity(
       commonName: Bytes(certificate.commonName),
       organizations: certificate.organizations.map { Bytes($0) })
-    // No certificate may pass for the store itself, which needs no user.
+    // No certificate may impersonate the store's own identity, which needs no user.
     if namesUser(newIdentity) || newIdentity == .store { newIdentity.user = .certificate }
     identities[certificate] = newIdentity
     return newIdentity

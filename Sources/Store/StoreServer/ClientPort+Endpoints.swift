@@ -42,7 +42,7 @@ extension ClientPort {
       StatusCode(rawValue: response.status), fields, body: Bytes(response.body), on: stream)
   }
 
-  /// Refuses a request whose host is not in `--host-whitelist`.
+  /// Rejects a request whose host is not in `--host-whitelist`.
   func rejectHost(of request: HTTPRequest, on stream: HTTPStreamID) {
     let host = GatewayOptions.host(in: request.authority).text
     logger.warn(

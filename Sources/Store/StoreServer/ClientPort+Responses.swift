@@ -50,11 +50,11 @@ extension ClientPort {
     }
   }
 
-  /// Writes to a call that stays open, and tells the core when the client reads too slowly.
+  /// Writes to a call that stays open, and notifies the core if the client reads too slowly.
   private func send(to origin: RequestOrigin, grpc: (HTTPServer) -> Void, json: () -> Void) {
     guard calls.method(of: origin) != nil, let server else { return }
-    // An HTTP/1.1 connection can become congested between writes, when its output is encrypted.
-    // So the core is told after every write of the gateway, not only after a change.
+    // An HTTP/1.1 connection can become congested between writes, when its output is encrypted. The
+    // core is therefore notified after every gateway write, not only after a change.
     var isCoreInformed = false
     if isGatewayCall(origin) {
       json()

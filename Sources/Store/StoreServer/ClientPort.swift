@@ -39,7 +39,7 @@ final class ClientPort: HTTPServerDelegate {
   var checksums = BackupChecksums()
   /// Whether this member is a learner, which serves only the methods that etcd's learners serve.
   var isLearner = false
-  /// The streams that asked to be closed when the member has no leader.
+  /// The streams that must be closed when the member has no leader.
   var streamsRequiringLeader: Set<RequestOrigin> = []
   var ticksWithoutLeader = 0
   /// Whether the member's disk is not responding, and clients must use another member.
@@ -85,7 +85,7 @@ final class ClientPort: HTTPServerDelegate {
     try server.accept(from: socket, at: host, settings: settings)
   }
 
-  /// A port for health and metrics, open to everybody: gRPC calls are refused there.
+  /// Listens on an unauthenticated port for health checks and metrics, which rejects gRPC calls.
   func listenForMetrics(
     on socket: consuming Socket, at host: SocketHost, settings: ChannelSettings
   ) throws(Errno) {

@@ -5,9 +5,9 @@ import KVStore
 import StoreServerCore
 import Transport
 
-/// Health questions that wait for the reads which answer them.
+/// Tracks the health probes that are waiting for their reads.
 ///
-/// The reads go to the core as a client's would, from a connection that no client has.
+/// The reads are sent to the core like a client's, with a reserved connection ID.
 struct HealthProbeTracker {
   enum Requester {
     /// An HTTP request, the CORS headers of its response, and "livez" or "readyz" for the metrics.
@@ -26,13 +26,13 @@ struct HealthProbeTracker {
     var pendingReads: Int
   }
 
-  /// Connections of clients count up from 1.
+  /// The reserved connection ID of probes. Client connections are numbered from 1.
   static let connection = UInt64.max
-  /// The server itself: it may read, and shows nobody what it read.
+  /// The server's own identity, which may read any key. A probe never returns the data.
   static let identity = ClientIdentity.store
 
   private var probes: [UInt32: Probe] = [:]
-  /// By the stream of the read.
+  /// The pending reads, by stream ID.
   private var reads: [UInt32: (probe: UInt32, read: HealthRequest.Read)] = [:]
   private var nextID: UInt32 = 1
 
@@ -56,7 +56,7 @@ struct HealthProbeTracker {
     return (number, requests)
   }
 
-  /// A read ended. Gives the probe's number once all its reads have.
+  /// Records the result of a read. Returns the probe's number once all its reads have completed.
   mutating func completeRead(_ origin: RequestOrigin, _ status: EtcdStatus) -> UInt32? {
     guard let (number, read) = reads.removeValue(forKey: origin.stream),
       var probe = probes[number]

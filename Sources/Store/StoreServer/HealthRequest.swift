@@ -1,33 +1,33 @@
 import Base
 public import EtcdAPI
 
-/// One of the checks that `/livez` and `/readyz` are made of; names are etcd's.
+/// One of the checks of `/livez` and `/readyz`, named as in etcd.
 public enum StoreHealthCheck: String, Hashable, Sendable, CaseIterable {
   case dataCorruption = "data_corruption"
   case serializableRead = "serializable_read"
   case linearizableRead = "linearizable_read"
   case nonLearner = "non_learner"
 
-  /// In the order in which etcd lists them.
+  /// The checks of each endpoint, in the order in which etcd lists them.
   static let live: [StoreHealthCheck] = [.serializableRead]
   static let ready: [StoreHealthCheck] = [
     .dataCorruption, .serializableRead, .linearizableRead, .nonLearner,
   ]
 }
 
-/// A question about a member's health, as an HTTP request asks it.
+/// A parsed HTTP health check request.
 public enum HealthRequest: Equatable, Sendable {
   /// `/health?serializable=&exclude=ALARM`: one JSON object.
   case health(serializable: Bool, excludedAlarms: [String])
   /// `/livez`, `/readyz` and `/readyz/<check>`: lines of text.
   case checks([StoreHealthCheck], verbose: Bool)
 
-  /// The read that has to be tried before the question can be answered.
+  /// A read that must be attempted to evaluate the request.
   public enum Read: Hashable, Sendable {
     case serializable, linearizable
   }
 
-  /// nil where `path` names no health endpoint.
+  /// Returns nil if `path` is not a health endpoint.
   public init?(path: String, query: String) {
     let parameters = Self.parameters(query)
     let excluded = parameters.filter { $0.name == "exclude" }.map(\.value)
@@ -64,7 +64,8 @@ public enum HealthRequest: Equatable, Sendable {
     }
   }
 
-  /// Percent escapes are left as they are: no name or value that counts has any.
+  /// Splits a query string. Percent escapes are not decoded, because no supported parameter has
+  /// any.
   private static func parameters(_ query: String) -> [(name: Substring, value: String)] {
     query.split(byte: "&").map { part in
       guard let equals = part.firstIndex(of: "=") else { return (part, "") }
@@ -73,12 +74,12 @@ public enum HealthRequest: Equatable, Sendable {
   }
 }
 
-/// What is known when a health question is answered.
+/// The member state and read results from which a health request is evaluated.
 public struct HealthCheckInputs: Equatable, Sendable {
   public var alarms: [AlarmType]
   public var hasLeader: Bool
   public var isLearner: Bool
-  /// How the reads that were asked for ended.
+  /// The results of the reads that the request required.
   public var serializable: EtcdStatus
   public var linearizable: EtcdStatus
 
@@ -111,7 +112,8 @@ public struct PlainResponse: Equatable, Sendable {
 }
 
 extension HealthRequest {
-  /// The answer, in etcd's words: status 200 where all is well, 503 where not.
+  /// Returns the response in etcd's format, with status 200 if the member is healthy and 503 if
+  /// not.
   public func response(_ inputs: HealthCheckInputs) -> PlainResponse {
     switch self {
     case .health(let serializable, let excludedAlarms):

@@ -5,7 +5,7 @@ import Transport
 struct HealthWatches {
   typealias Status = HealthCheckResponse.ServingStatus
 
-  /// The status that each call was sent last; `.unknown` before the first.
+  /// The last status sent to each call, or `.unknown` before the first.
   private var sent: [HTTPStreamID: Status] = [:]
   private var isProbing = false
   private var ticksSinceProbe = 0

@@ -2,19 +2,20 @@ public import Base
 public import EtcdAPI
 public import StoreServerCore
 
-/// What a gRPC path asks for.
+/// How the server handles a gRPC path.
 public enum MethodRoute: Hashable, Sendable {
-  /// The core serves it.
+  /// The core serves the method.
   case core(Method)
-  /// grpc.health.v1.Health: answered from what the server knows.
+  /// grpc.health.v1.Health, which the server handles itself.
   case healthCheck, healthWatch
-  /// No such method here; the stream ends with this status.
+  /// The method does not exist, so the stream ends with this status.
   case unimplemented(EtcdStatus)
 }
 
-/// Finds the call behind a gRPC path.
+/// Maps gRPC paths to methods.
 public struct MethodTable: Sendable {
-  /// The paths' lengths index this: few share one, and to compare is cheaper than to hash.
+  /// The methods, indexed by path length. Few share a length, and comparing is cheaper than
+  /// hashing.
   private var calls: [[(path: Bytes, call: MethodRoute)]] = []
   private let services: Set<Substring>
 
@@ -35,7 +36,7 @@ public struct MethodTable: Sendable {
     return calls[path.count][index].call
   }
 
-  /// Service and method, as metrics label them.
+  /// Returns the service and method names for metric labels.
   static func names(of method: Method) -> (service: String, call: String) {
     guard let path = served.first(where: { $0.value == .core(method) })?.key.rawValue else {
       preconditionFailure("\(method) has a path")
@@ -44,7 +45,7 @@ public struct MethodTable: Sendable {
     return (String(parts[0]), String(parts[1]))
   }
 
-  /// grpc-go's words, which clients match when they fall back to older calls.
+  /// Returns grpc-go's error text, which clients match to fall back to older methods.
   private func unknownMethodStatus(_ path: Bytes) -> EtcdStatus {
     let parts = path.text.split(byte: "/", omittingEmptySubsequences: false)
     guard parts.count == 3, parts[0].isEmpty else {

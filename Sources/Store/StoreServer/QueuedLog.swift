@@ -2,8 +2,8 @@ import Base
 import EventLoop
 import Linux
 
-/// Writes a member's log on a thread of its own, so that a reader who stalls holds up no client.
-/// Lines that find the queue full are dropped and counted.
+/// Writes a member's log on a separate thread, so that a stalled log reader does not block clients.
+/// Lines are dropped and counted while the queue is full.
 final class QueuedLog: Sendable {
   private let queue = Guarded(Queue())
   private let writer: WorkerPool
@@ -17,7 +17,7 @@ final class QueuedLog: Sendable {
 
   private static let bytesMax = 1 << 20
 
-  /// The thread begins with the first line, and inherits the signals that are blocked by then.
+  /// The thread starts at the first line, and inherits the signals that are blocked at that time.
   init(write: @escaping @Sendable (Bytes) -> Void) throws(Errno) {
     writer = try WorkerPool(threads: 1)
     self.write = write
@@ -26,7 +26,7 @@ final class QueuedLog: Sendable {
   var droppedLines: UInt64 { queue.with { $0.dropped } }
   var isDrained: Bool { queue.with { !$0.isWriting } }
 
-  /// Never waits. Any thread.
+  /// Queues a line without blocking. Can be called from any thread.
   func add(_ line: String) {
     let mustStart = queue.with { queue in
       guard queue.waiting.count < Self.bytesMax else {

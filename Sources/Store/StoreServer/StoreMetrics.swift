@@ -8,19 +8,18 @@ import StoreServerCore
 import Synchronization
 import Transport
 
-/// A member's metrics under etcd's names, as far as they are true of this store.
+/// A member's metrics, with etcd's names for those that apply to this store.
 ///
-/// What the core counts is copied in before each rendering; what the server sees is counted as it
-/// happens.
+/// The core's counters are copied before each rendering. The server's are updated directly.
 final class StoreMetrics: Sendable {
   let registry: MetricsRegistry
   private let stats: StatsBox
-  /// By `Method.rawValue`.
+  /// The started calls, indexed by `Method.rawValue`.
   private let startedCalls: [Counter]
   private let clientRequests: [(version: Bytes, unary: Counter, stream: Counter)]
   private let succeededCalls: [Counter]
   private let receivedMessages: [Counter]
-  /// The messages of streams. A successful unary call has sent one more.
+  /// The sent messages. A successful unary call counts as one.
   private let sentMessages: [Counter]
   private let alarms = GaugeSet(
     "etcd_debugging_server_alarms", help: "1 for each active alarm.",
@@ -28,7 +27,7 @@ final class StoreMetrics: Sendable {
   private let knownPeers = GaugeSet(
     "etcd_network_known_peers", help: "1 for each member in this member's member list.",
     labels: ("Local", "Remote"))
-  /// By method and code; made when first needed.
+  /// The failed calls by method and code. Counters are created on first use.
   private let failedCalls = Mutex<[UInt64: Counter]>([:])
 
   let healthSuccesses: Counter
@@ -45,7 +44,7 @@ final class StoreMetrics: Sendable {
   let receivedBytes: Counter
   let sentBytes: Counter
   let activePeers: Gauge
-  /// Unix seconds; 0 before the first one of this process.
+  /// The time of this process's last compaction in Unix seconds, or 0.
   let lastCompaction: Gauge
 
   /// The values of the label `client_api_version`. They are fixed, so no client can add series.
@@ -147,7 +146,7 @@ final class StoreMetrics: Sendable {
     ).set(1)
   }
 
-  /// The whole page, with the core's figures as of now.
+  /// Renders the metrics page with the core's current statistics.
   func render(_ current: MemberStats) -> String {
     stats.set(current)
     alarms.set(current.alarms.map { (NodeID($0.memberID).description, $0.alarm.name) }, registry)
@@ -173,25 +172,24 @@ final class StoreMetrics: Sendable {
   func receivedMessage(_ method: Method) { receivedMessages[Int(method.rawValue)].increment() }
   func sentMessage(_ method: Method) { sentMessages[Int(method.rawValue)].increment() }
 
-  /// The client port's bytes, HTTP and TLS framing included.
+  /// Updates the client port's byte counts, which include HTTP and TLS framing.
   func recordClientTraffic(_ httpMetrics: HTTPServerMetrics) {
     receivedBytes.increment(by: httpMetrics.bytesReceived - receivedBytes.value)
     sentBytes.increment(by: httpMetrics.bytesSent - sentBytes.value)
   }
 
-  /// Counts a request, even one that is then refused. etcd's Go client sends its `version`.
+  /// Counts a request, even if it is then rejected. etcd's Go client sends its `version`.
   func recordRequest(_ method: Method, version: Bytes?) {
     let index = version.flatMap { version in clientRequests.firstIndex { $0.version == version } }
     let (_, unary, stream) = clientRequests[index ?? 0]
     (method.isStream || method.isServerStream ? stream : unary).increment()
   }
 
-  /// Counts a call's beginning.
   func recordCallStart(_ method: Method) {
     startedCalls[Int(method.rawValue)].increment()
   }
 
-  /// Counts a call's end. `code` is grpc's number.
+  /// Counts a finished call. `code` is its gRPC status code.
   func recordCallEnd(_ method: Method, code: UInt32) {
     if code == 0 {
       if !method.isStream, !method.isServerStream { sentMessage(method) }

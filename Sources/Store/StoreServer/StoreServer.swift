@@ -8,13 +8,13 @@ import Raft
 import StoreServerCore
 import Transport
 
-/// One member as a process: the shell around `StoreMember`.
+/// Runs a `StoreMember` in a process, and performs its network and disk I/O.
 ///
-/// A turn of the loop gathers what came in, steps the member once for all of it, and carries out
-/// its effects in order:
+/// Each iteration of the event loop collects the events, steps the member once for all of them, and
+/// performs its effects in order:
 ///
-///     clients, peers, ticks, disk --> host --turn's end--> member
-///     disk thread, peers, one write per client connection <--effects--+
+///     clients, peers, ticks, disk --> host --end of iteration--> member
+///     disk thread, peers, one write per client connection <--effects---+
 final class StoreServer: PeerTransportDelegate {
   let configuration: StoreConfiguration
   let loop: EventLoop
@@ -22,17 +22,17 @@ final class StoreServer: PeerTransportDelegate {
   let metrics: StoreMetrics
   private let peerMetrics: PeerMetrics
   private let dependencies: Dependencies
-  /// As the data directory has it.
+  /// The cluster identity that is stored in the data directory.
   private var clusterIdentity: ClusterIdentity
   private let host: CoreHost<StoreMember>
   private var peers: PeerTransport?
   private(set) var clients: ClientPort?
-  /// When each submission with a sync was handed to the disk thread, and where its time counts.
+  /// The start time and latency histogram of each pending disk submission that contains a sync.
   private var pendingSyncs: [DiskToken: (at: Instant, seconds: Histogram)] = [:]
   private var isResumeScheduled = false
   private var timers: [RepeatingTimer] = []
   private var phase = Phase.serving
-  /// The member has stopped because of a damaged file.
+  /// Whether the member has stopped because of a damaged file.
   private var isDamaged = false
   private var hasFoundDamageAtExit = false
   private var notification = ServiceNotification()
@@ -41,7 +41,7 @@ final class StoreServer: PeerTransportDelegate {
   private var appliedCommandCount: UInt64 = 0
   private var servedRangeCount: UInt64 = 0
 
-  /// What the process has set up before the member.
+  /// The components that the process sets up before the member.
   struct Dependencies {
     let disk: DiskThread
     let mark: AppliedMarkFile
@@ -52,10 +52,10 @@ final class StoreServer: PeerTransportDelegate {
     let wal: WALDirectory?
   }
 
-  /// How a member's life in this process has ended.
+  /// The reason why the member stopped running in this process.
   enum Termination: Equatable {
     case exit(code: Int32)
-    /// Its directory was refused as an older copy, and is marked for `MemberRebuild`.
+    /// The data directory is outdated, and is marked for `MemberRebuild`.
     case rebuild
     /// Damage was found or repaired, so the data directory is opened again.
     case restart
@@ -63,13 +63,13 @@ final class StoreServer: PeerTransportDelegate {
 
   private enum Phase {
     case serving
-    /// A signal asked for the end: leadership is handed over, and clients get their answers.
+    /// After a signal: leadership is being transferred, and pending requests are completing.
     case shuttingDown
     case stopped(Termination)
   }
 
   private enum Timeouts {
-    /// How long leaving waits for another leader, in election time-outs.
+    /// How long a shutdown waits for a new leader, in election timeouts.
     static let leaderTransferElections = 2
     /// As in etcd, a longer sync is logged.
     static let slowSync = Duration.seconds(1)
@@ -129,7 +129,7 @@ final class StoreServer: PeerTransportDelegate {
     return termination
   }
 
-  /// The others call a member where the roster says, whatever its own flags say.
+  /// Warns if the flags differ from the member list, because peers dial only the listed URLs.
   private func warnIfMoved() {
     let ownURLs = configuration.local.peerURLs.map(\.text)
     guard let listedURLs = clusterIdentity.memberList[clusterIdentity.identity.member]?.peerURLs,
@@ -187,7 +187,7 @@ final class StoreServer: PeerTransportDelegate {
     host.enqueue(.received(frame, from: peer))
   }
 
-  /// The disk thread's answer, on the loop.
+  /// Handles a completed disk submission, on the event loop's thread.
   func diskCompleted(_ token: DiskToken, _ error: DiskError?) {
     let writeTime = dependencies.disk.takeWriteTime()
     if let sync = pendingSyncs.removeValue(forKey: token) {
@@ -199,7 +199,7 @@ final class StoreServer: PeerTransportDelegate {
     host.enqueue(error.map { .diskFailed(token, $0) } ?? .diskCompleted(token))
   }
 
-  /// The member put work off: it goes on in the next turn, with what else has come by then.
+  /// Resumes the member's deferred work in the next iteration, together with any new events.
   private func resumeLater() {
     guard host.core.hasBacklog, !isResumeScheduled else { return }
     isResumeScheduled = true
@@ -234,7 +234,8 @@ final class StoreServer: PeerTransportDelegate {
     peers.send(frame, to: peer)
   }
 
-  /// The loop waits for the disk here, which happens once for each change of members.
+  /// Updates the transport and saves the member list. This blocks on the disk, once per membership
+  /// change.
   private func updatePeers(to newPeers: Peers) {
     peers?.update(newPeers)
     metrics.recordMembers(
@@ -335,7 +336,7 @@ final class StoreServer: PeerTransportDelegate {
     }
   }
 
-  /// etcd's words.
+  /// Logs an automatic compaction in etcd's wording.
   private func logCompaction(to revision: Int64) {
     switch configuration.autoCompaction {
     case .off: preconditionFailure("who keeps all history compacts none by itself")
@@ -350,7 +351,8 @@ final class StoreServer: PeerTransportDelegate {
     }
   }
 
-  /// History that is in files needs no memory: what of it is read comes by the page cache.
+  /// Memory-maps the checkpointed segments, so that their history is read through the page cache
+  /// instead of the heap.
   private func mapSegments() {
     for (segment, file) in host.core.mappableSegments {
       let path = configuration.dataDirectory + "/" + file.text
@@ -419,10 +421,10 @@ final class StoreServer: PeerTransportDelegate {
     }
   }
 
-  // MARK: - The end
+  // MARK: - Shutdown
 
-  /// A signal: hands leadership over, so that the others need no election, lets clients go in
-  /// order, then ends. A second signal ends at once.
+  /// Shuts down after a signal: transfers leadership so that the other members need no election
+  /// timeout, and drains the clients. A second signal exits immediately.
   func shutDown(_ signal: Signal) {
     if case .stopped(.restart) = phase { phase = .stopped(.exit(code: 0)) }
     guard case .serving = phase else { return finish(.exit(code: 0)) }
@@ -431,7 +433,8 @@ final class StoreServer: PeerTransportDelegate {
     clients?.drain()
     if stats.role == .leader, peers?.connectedCount != 0 { host.enqueue(.transferLeadership) }
     let since = loop.now
-    // At the end of every turn, of which a tick makes one at least, and behind the member's step.
+    // Check at the end of every iteration, after the member's step. Ticks ensure regular
+    // iterations.
     loop.onEveryIterationEnd { [self] in loop.atIterationEnd { [self] in finishIfDrained(since) } }
   }
 
@@ -517,11 +520,11 @@ final class StoreServer: PeerTransportDelegate {
     for timer in timers { timer.cancel() }
     clients?.close()
     peers?.close()
-    // What was answered still leaves at the end of this turn.
+    // Pending responses are still sent at the end of this iteration.
     loop.stop()
   }
 
-  // MARK: - Figures
+  // MARK: - Statistics
 
   var stats: MemberStats { host.core.stats }
   var hasLeader: Bool { host.core.hasLeader }

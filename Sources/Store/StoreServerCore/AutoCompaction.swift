@@ -1,50 +1,49 @@
 import Base
 
-/// How much history the store keeps by itself: etcd's `--auto-compaction-mode` and
+/// The policy for automatic compaction: etcd's `--auto-compaction-mode` and
 /// `--auto-compaction-retention`.
 public enum AutoCompactionPolicy: Equatable, Sendable {
-  /// All of it, until a client compacts.
+  /// Keeps all history until a client compacts it.
   case off
-  /// What was the state at any time within `retention`, which is above zero. Compacts once per
-  /// retention, but once an hour where that is longer.
+  /// Keeps the history of the last `retention`, which must be positive. Compacts once per retention
+  /// period, and at least once an hour.
   case periodic(retention: Duration)
-  /// The newest so many revisions, one at least. Compacts every five minutes.
+  /// Keeps this number of the latest revisions, at least one. Compacts every five minutes.
   case revisions(Int64)
 }
 
-/// Decides when history is compacted, and up to where: etcd's v3compactor.
+/// Decides when to compact and to which revision, like etcd's v3compactor.
 ///
-/// Every member samples its revision; only the leader compacts. etcd's members sample while they do
-/// not lead, too, so that changes of leader do not keep history longer. A new process begins anew:
-/// it knows no revision's age.
+/// Only the leader compacts, but as in etcd every member samples its revision, so that a leader
+/// change does not delay compaction. A restarted process starts without samples.
 ///
-/// A revision is as old as the sample that first saw it, so none is taken for older than it is:
-/// also where this member lags, or was just sent a snapshot.
+/// A revision's age counts from the first sample that contains it. It is therefore never
+/// overestimated, even if this member lags or has just received a snapshot.
 struct AutoCompaction {
-  /// What a member knows at a tick.
+  /// The member's state at a tick.
   struct Status {
-    /// The newest revision that it has applied.
+    /// The latest applied revision.
     var revision: Int64
-    /// Up to where history is compacted; 0 before the first time.
+    /// The revision of the last compaction, or 0.
     var compactRevision: Int64
-    /// It leads, and nothing that it asked for before is still on its way.
+    /// Whether the member is the leader and has no pending compaction proposal.
     var mayCompact: Bool
   }
 
   private static let revisionsPeriod: Duration = .seconds(300)
   private static let periodMax: Duration = .seconds(3600)
-  /// etcd samples and tries again ten times per period.
+  /// As in etcd, the revision is sampled and a compaction is retried ten times per period.
   private static let samplesPerPeriod = 10
-  /// Bounds the samples where the retention is many periods long.
+  /// Limits the number of samples if the retention spans many periods.
   private static let samplesMax = 1000
 
   let policy: AutoCompactionPolicy
-  /// The oldest first, in order of time and of revision. The first one is the newest that is old
-  /// enough, where any is.
+  /// The samples, oldest first. The first is the newest one older than the retention, if there is
+  /// one.
   private var samples = Deque<(at: Instant, revision: Int64)>()
-  /// No compaction before.
+  /// The earliest time of the next compaction.
   private var nextAttempt: Instant
-  /// What was proposed last, as long as it is not known to have come.
+  /// The last proposed compaction, until it is known to be applied.
   private var proposed: (at: Instant, revision: Int64)?
 
   var sampleCount: Int { samples.count }
@@ -62,8 +61,8 @@ struct AutoCompaction {
     }
   }
 
-  /// Call at each tick. The revision that a compaction is to be proposed for now, if any: above
-  /// what is compacted, and not above what was applied.
+  /// Returns the revision to compact to now, if any. Call it at each tick. The result is above the
+  /// last compaction, and at most the applied revision.
   mutating func dueRevision(at now: Instant, _ status: Status) -> Int64? {
     switch policy {
     case .off: nil
@@ -72,7 +71,7 @@ struct AutoCompaction {
     }
   }
 
-  // MARK: - By time
+  // MARK: - Periodic mode
 
   private mutating func dueRevision(
     at now: Instant, _ status: Status, _ retention: Duration
@@ -87,7 +86,7 @@ struct AutoCompaction {
     guard status.mayCompact, now >= nextAttempt, let oldest = samples.first,
       now - oldest.at >= retention, oldest.revision > max(status.compactRevision, 1)
     else { return nil }
-    // Tried again soon, for it may not come: then the next period counts from here.
+    // Retry soon in case the proposal is lost. If it is applied, the next period counts from now.
     proposed = (now, oldest.revision)
     nextAttempt = now + interval
     return oldest.revision
@@ -99,7 +98,7 @@ struct AutoCompaction {
     self.proposed = nil
   }
 
-  // MARK: - By number
+  // MARK: - Revision mode
 
   private mutating func dueRevision(
     at now: Instant, _ status: Status, keeping retained: Int64

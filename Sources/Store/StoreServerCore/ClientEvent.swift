@@ -1,9 +1,9 @@
 public import Base
 public import KVStore
 
-/// A client stream at its network loop: where a request came from and where its replies go.
+/// Identifies the client stream that a request came from and that its responses go to.
 public struct RequestOrigin: Hashable, IntegerKey, Sendable {
-  /// Unique while the process lives.
+  /// The connection ID, unique within the process.
   public let connection: UInt64
   /// The HTTP/2 stream identifier.
   public let stream: UInt32
@@ -34,27 +34,27 @@ public enum Method: UInt8, Sendable, CaseIterable {
   case roleAdd, roleGet, roleList, roleDelete, roleGrantPermission, roleRevokePermission
   case lock, unlock, campaign, proclaim, leader, observe, resign
 
-  /// Both directions stay open and carry many messages.
+  /// Whether the method is a bidirectional stream.
   public var isStream: Bool { self == .watch || self == .leaseKeepAlive }
 
-  /// One request has many responses.
+  /// Whether one request has many responses.
   public var isServerStream: Bool { self == .snapshot || self == .rangeStream || self == .observe }
 
-  /// The call may stay open for any time.
+  /// Whether the call may stay open indefinitely.
   public var isLongLived: Bool {
     isStream || self == .lock || self == .campaign || self == .observe
   }
 }
 
-/// What a client does.
+/// An event on a client's call.
 public enum ClientEvent: Sendable {
   /// A unary request, or one message on a stream.
   case request(RequestOrigin, Method, ClientIdentity?, body: Bytes)
-  /// The client half-closed a stream: what it asked for still gets its answers.
+  /// The client half-closed a stream. Its pending requests still get responses.
   case halfClosed(RequestOrigin, Method)
-  /// The stream was reset or its connection is gone: nothing can be answered any more.
+  /// The stream was reset or its connection closed, so no response can be sent.
   case closed(RequestOrigin)
-  /// The stream's unsent output passed its bound: give it no more before `.writable`.
+  /// The stream's send buffer is full. Send nothing more until `.writable`.
   case congested(RequestOrigin)
   case writable(RequestOrigin)
 }

@@ -1,18 +1,19 @@
-/// The state of clients' open streams. Looked up only: the dictionaries' order reaches no effect.
+/// The state of the clients' open streams. The dictionaries are never iterated, to keep effects
+/// deterministic.
 struct ClientStreams {
   struct KeepAlive {
-    /// Renewals without an answer.
+    /// The number of renewals that have no response yet.
     var pending = 0
     var isHalfClosed = false
   }
 
   var keepAlives: [RequestOrigin: KeepAlive] = [:]
-  /// The key space's number of each watch stream.
+  /// The key space's ID of each watch stream.
   private(set) var watches: [RequestOrigin: UInt64] = [:]
   private var origins: [UInt64: RequestOrigin] = [:]
   private var nextWatchStream: UInt64 = 0
 
-  /// The stream's number, a new one with its first request.
+  /// Returns the watch stream's ID, and allocates one for its first request.
   mutating func watchStream(of origin: RequestOrigin) -> UInt64 {
     if let stream = watches[origin] { return stream }
     let stream = nextWatchStream

@@ -1,16 +1,17 @@
 import Base
 
-/// A leader's cluster time: what the log said when it took over, plus its `LeaseClock` time since.
+/// The cluster time on a leader: the last time in the log when it took over, plus the `LeaseClock`
+/// time since then.
 ///
-/// A leader takes over when it has applied the entry that began its term: by then it has applied
-/// the time that its predecessors gave. Between leaders cluster time stands still, so a lease never
-/// ends before its granted time has passed on some clock.
+/// A leader creates the clock after applying the first entry of its term, and thus all timestamps
+/// of earlier leaders. Cluster time does not advance without a leader, so a lease never expires
+/// before its TTL has passed on some clock.
 struct ClusterClock {
   private let base: UInt64
   private let start: Instant
   private var last: UInt64
 
-  /// `base`: the cluster time applied last, in milliseconds.
+  /// `base` is the last applied cluster time, in milliseconds.
   init(base: UInt64, start: Instant) {
     self.base = base
     self.start = start

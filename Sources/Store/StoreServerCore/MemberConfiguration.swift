@@ -4,10 +4,10 @@ public import KVStore
 public import WAL
 public import Raft
 
-/// What a member is started with. Everything but `limits` and the URLs must stay the same over its
+/// The configuration of a member. Everything except `limits` and the URLs must stay the same across
 /// restarts.
 public struct MemberConfiguration: Sendable {
-  /// A member of the cluster's first configuration.
+  /// A member of the cluster's initial configuration.
   public struct InitialMember: Equatable, Sendable {
     public let id: NodeID
     public let name: String
@@ -28,37 +28,39 @@ public struct MemberConfiguration: Sendable {
 
   public var id: NodeID
   public var clusterID: UInt64
-  /// All members that the cluster starts with, this one included.
+  /// All members that the cluster starts with, including this one.
   public var initialMembers: [InitialMember]
-  /// The roster that this member knew last, or was told when it joined; nil for a founder's first
-  /// start. Where there is one, `initialMembers` only has to name this member.
+  /// The last known member list, or the one received when joining. Nil at the first start of a new
+  /// cluster. If it is set, `initialMembers` only needs to contain this member.
   public var memberList: MemberList?
-  /// The newest format of the log that this member says it knows. Only tests lower it.
+  /// The newest log format that this member advertises. Only tests lower it.
   var format = KVCommand.Kind.newestFormat
   /// `--advertise-client-urls`: published to the cluster at every start.
   public var clientURLs: [String]
-  /// The certificate roles' JSON document that a cluster without one begins with. Until one is
-  /// applied, requests are refused.
+  /// The JSON document of certificate roles to apply if the cluster has none. Requests are rejected
+  /// until roles are applied.
   public var certificateRoles: Bytes?
   /// Secret random bytes, which become the key for simple tokens if the store has none.
   public var proposedTokenSecret = Bytes()
-  /// What Status reports as the server's version and as its storage's.
+  /// The server version and storage version that Status reports.
   public var version: String
   public var storageVersion = "3.6.0"
   /// The time between two `.tick` events.
   public var heartbeat: Duration
-  /// Ticks without a leader after which a follower campaigns (or up to twice as many).
+  /// The minimum election timeout in ticks. The actual timeout is up to twice as long.
   public var electionTicks: Int
   public var limits: MemberLimits
-  /// Bytes of compacted entries that stay in memory for slow members, which then need no snapshot.
-  /// A leader keeps more for those that it knows of; this is for members whose leader changes.
+  /// The bytes of log entries retained after a checkpoint, so that slow members need no snapshot. A
+  /// leader retains more for followers that it knows to be behind, so this matters after a leader
+  /// change.
   public var logTailBytesMax = 1 << 20
-  /// As long as the leader knows of a member that lacks them, so many bytes stay.
+  /// The bytes of log entries that a leader retains while a follower still needs them.
   public var logCatchUpBytesMax = 64 << 20
-  /// The same at every member.
+  /// The key space settings, which must be the same on every member.
   public var keySpace: KeySpaceConfiguration
   public var wal: WriteAheadLog.Configuration
-  /// Members may differ, and a start brings all of the directory under the current key.
+  /// The encryption keys, which may differ between members. Each start re-encrypts the directory
+  /// with the current key.
   public var encryption = Encryption()
   public var raftBug: RaftPlantedBug?
 
@@ -86,15 +88,16 @@ public struct MemberConfiguration: Sendable {
     self.wal = wal
   }
 
-  /// The roster that a start begins with.
+  /// The member list at startup.
   var initialMemberList: MemberList {
     memberList ?? MemberList(members: initialMembers.map(\.entry))
   }
 
-  /// This member's name and peer URLs, as it was started with them.
+  /// This member's name and peer URLs, as configured at startup.
   var localMember: Member { initialMembers.filter { $0.id == id }.map(\.entry)[0] }
 
-  /// etcd: 5 s for the disk and the network, and two elections; then a request is unanswered.
+  /// The request timeout. As in etcd, it is 5 s for the disk and network plus two election
+  /// timeouts.
   public var requestTimeout: Duration { .seconds(5) + electionTimeout + electionTimeout }
 
   /// The election timeout. Every step needs it, and `Duration`'s own `*` runs slow generic code.
@@ -103,53 +106,53 @@ public struct MemberConfiguration: Sendable {
   }
 }
 
-/// Bounds of one member's queues and slices of work.
+/// The limits of a member's queues, and of the work that it does in one step.
 public struct MemberLimits: Equatable, Sendable {
   /// `--quota-backend-bytes`.
   public var quotaBytes: UInt64 = Limits.quotaBackendBytes
   /// `--max-txn-ops`.
   public var transactionOperationsMax = Limits.transactionOperationsMax
-  /// `--max-request-bytes`; larger requests are refused with `request is too large`. At most
-  /// `requestBytesCeiling`: a request is one command of one log entry and of one peer's frame.
+  /// `--max-request-bytes`. Larger requests fail with `request is too large`. At most
+  /// `requestBytesCeiling`, because a request must fit in one log entry and one peer frame.
   public var requestBytesMax = Limits.requestBytesMax
-  /// Requests without an answer; more are refused with `too many requests`.
+  /// The maximum number of pending requests. Further ones fail with `too many requests`.
   public var requestsPendingMax = 100_000
-  /// Bytes of writes that no log entry carries yet; more are refused.
+  /// The maximum size of the writes that wait to be proposed. Further requests are rejected.
   public var queuedWriteBytesMax = 64 << 20
-  /// One log entry gathers commands up to this many bytes, but at least one command.
+  /// The maximum size of the commands in one log entry. A single larger command is still proposed.
   public var batchBytesMax = 1 << 20
-  /// Payload bytes applied in one turn, but at least one entry: about 2 ms.
+  /// The payload bytes applied in one step (about 2 ms), but at least one entry.
   public var appliedBytesPerStep = 256 << 10
-  /// Keys that a DeleteRange deletes in one turn: about 2 ms.
+  /// The number of keys that a DeleteRange deletes in one step (about 2 ms).
   public var deletedKeysPerStep = 4096
-  /// Log bytes behind the last checkpoint that start the next one. Their entries are in memory, and
-  /// a restart replays them.
+  /// The log growth that triggers a checkpoint. These entries stay in memory, and a restart replays
+  /// them.
   public var checkpointLogBytes: UInt64 = 4 << 20
-  /// Bytes of a checkpoint's files written by one submission, so that the log's writes wait for no
-  /// more than that.
+  /// The size of one checkpoint write, which bounds how long a log write waits for the disk.
   public var checkpointWriteBytes = 1 << 20
-  /// Bytes of a snapshot in one frame to a peer, and frames on the way at once.
+  /// The size of a snapshot chunk, and the number of chunks in flight.
   public var snapshotChunkBytes = 512 << 10
   public var snapshotChunksInFlight = 4
-  /// Bytes of answers to reads, and of watch responses, that one turn writes; each goes over it by
-  /// one message at most.
+  /// The bytes of read responses and of watch responses that one step writes. Each may be exceeded
+  /// by one message.
   public var readBytesPerStep = 1 << 20
   public var watchBytesPerStep = 1 << 20
-  /// Bytes of history that one turn looks at for a compaction.
+  /// The bytes of history that a compaction processes in one step.
   public var compactionBytesPerStep = 1 << 20
-  /// By itself, the leader compacts to this. Members may differ: the leader's counts.
+  /// The automatic compaction policy. If members differ, the leader's applies.
   public var autoCompaction = AutoCompactionPolicy.off
   /// etcd's `--watch-progress-notify-interval`.
   public var watchProgressPeriod: Duration = .seconds(600)
-  /// The peers' promises go to disk at most once in this period, and at once when a peer goes.
+  /// The minimum time between writes of the peers' disk watermarks. A disconnect causes an
+  /// immediate write.
   public var watermarkWritePeriod = Duration.seconds(5)
   /// `--corrupt-check-time`: the time between comparisons of the hash with other members.
   public var hashCheckPeriod = Duration.seconds(300)
   /// etcd's `InitialCorruptCheck`: clients are served only after the first comparison.
   public var requiresInitialHashCheck = false
-  /// `--max-learners`. Members may differ: the leader's counts.
+  /// `--max-learners`. If members differ, the leader's value applies.
   public var learnersMax = 1
-  /// etcd's least time to live: 1.5 election time-outs, rounded up, in seconds.
+  /// The minimum lease TTL in seconds. As in etcd, it is 1.5 election timeouts, rounded up.
   public var leaseSecondsMin: Int64 = 2
 
   /// The largest request that fits into a log segment and a peer frame.

@@ -2,26 +2,25 @@ public import Base
 public import KVStore
 public import WAL
 
-/// Why a member does not start from its data directory. Nothing in the directory was changed.
+/// The reason why a member cannot start from its data directory. The directory was not changed.
 public enum MemberError: Error, Equatable {
   /// The directory belongs to another cluster.
   case otherCluster(found: UInt64, expected: UInt64)
   /// The directory belongs to another member of this cluster.
   case otherMember(found: NodeID, expected: NodeID)
-  /// Parts of a member's state are here, but the file that names the member is not. A member whose
-  /// votes may be lost must not come back under its old identity: remove it from the cluster, empty
-  /// the directory and add it anew.
+  /// The directory has data but no identity file. The member's votes may be lost, so it must not
+  /// use its old ID: remove it from the cluster, empty the directory and add it again.
   case identityLost(remains: FilePath)
-  /// A file of the directory is not what was written.
+  /// A file in the directory is corrupt.
   case corrupt(file: FilePath, offset: UInt64)
   /// A file of the checkpoint does not exist.
   case missing(file: FilePath)
   case unknownVersion(file: FilePath, version: UInt32)
-  /// The file is encrypted with a key of this name, which the member was not given.
+  /// The file is encrypted with the key of this name, which is not configured.
   case keyMissing(file: FilePath, key: UInt64)
-  /// The checkpoint's files are whole, but not a state that this version reads.
+  /// The checkpoint's files are intact, but this version cannot decode them.
   case state(KVFormatError)
-  /// The log: `missing` means what `identityLost` says.
+  /// An error in the log. A `missing` log has the same consequences as `identityLost`.
   case log(WALError)
   case disk(DiskError)
 }

@@ -2,26 +2,27 @@ public import Base
 public import KVStore
 public import Raft
 
-/// What can happen to a member.
+/// An input to a `StoreMember`.
 public enum MemberEvent: Sendable, CoreEvent {
-  /// The process has begun to serve.
+  /// The process has started serving.
   case started
   /// One `--heartbeat-interval` has passed.
   case tick
-  /// Go on with work that was put off for the sake of others (`StoreMember.hasBacklog`).
+  /// Continue the deferred work (`StoreMember.hasBacklog`).
   case resume
-  /// The process is about to end: hand leadership to another member, if there is one.
+  /// The process is about to exit, so transfer leadership to another member if possible.
   case transferLeadership
   case client(ClientEvent)
-  /// A frame from an authenticated peer: the pieces of one `MemberEffect.send`, joined.
+  /// A frame from an authenticated peer: the concatenated chunks of one `MemberEffect.send`.
   case received(Bytes, from: NodeID)
   case connected(NodeID)
   case disconnected(NodeID)
-  /// A peer has refused the connection, because this member was removed from the cluster.
+  /// A peer has rejected the connection, because this member was removed from the cluster.
   case removed
-  /// A member of this cluster answers at the address of a former one, and has told its roster.
+  /// A member of this cluster responded at the address of a former member, and sent its member
+  /// list.
   case memberListReceived(MemberList)
-  /// This peer has found its disk to be an older copy, and wants a successor in its place.
+  /// This peer's data is outdated, and it requests to be replaced with a new member ID.
   case replacementRequested(NodeID)
   case diskCompleted(DiskToken)
   case diskFailed(DiskToken, DiskError)
@@ -29,45 +30,46 @@ public enum MemberEvent: Sendable, CoreEvent {
   case verificationFailed(FilePath)
 }
 
-/// What a member wants done, in order.
+/// An action that the server must perform for a `StoreMember`. Effects are ordered.
 public enum MemberEffect: Sendable {
-  /// Submit; answer `.diskCompleted` or `.diskFailed`.
+  /// Submit the operations to the disk, then deliver `.diskCompleted` or `.diskFailed`.
   case disk([DiskOperation], DiskToken)
-  /// One frame, in pieces that other peers' frames and the log may share.
+  /// Send one frame. Its chunks may share storage with other frames and with the log.
   case send([Bytes], to: NodeID)
-  /// Keep this at once where it outlives the process: the effects behind it show what it tells of.
+  /// Immediately store the mark where it survives the process. Later effects expose the state that
+  /// it records.
   case mark(AppliedMark)
   case reply(ReplyBatch)
-  /// Do this on another thread.
+  /// Run this job on another thread.
   case password(PasswordJob)
-  /// Talk to these from now on. Make their roster durable first, for the next start.
+  /// Connect to these peers from now on. First persist their member list for the next start.
   case peers(Peers)
-  /// Step `.resume` at this time, or soon after.
+  /// Deliver `.resume` at this time, or soon after.
   case wake(at: Instant)
-  /// For the log and the metrics; nothing depends on it.
+  /// An event for the log and the metrics only.
   case report(MemberReport)
-  /// Stop the process: going on could break a promise. Nothing follows.
+  /// Stop the process, because continuing would be unsafe. No further effect follows.
   case stop(StopReason)
 }
 
 public enum MemberReport: Equatable, Sendable {
   case roleChanged(RoleChange)
-  /// This member leads, and compacts by itself what is older than is to be kept.
+  /// This member is the leader, and has proposed an automatic compaction.
   case autoCompactionStarted(revision: Int64)
-  /// What a compaction removed is gone from this member's memory.
+  /// A compaction has finished and released its memory.
   case compacted(revision: Int64)
   case checkpointed(LogIndex, bytes: UInt64)
-  /// A peer lacks entries that are gone: it was offered the newest checkpoint, at least this one.
+  /// A peer needs compacted entries, and was offered a checkpoint at this index or later.
   case snapshotOffered(to: NodeID, LogIndex)
   /// A file of a snapshot is durable. `StoreMember.mapReceived` frees its memory.
   case segmentReceived(SegmentID, FilePath)
   case snapshotInstalled(LogIndex)
-  /// A stall has begun, or has ended if it is nil.
+  /// A stall has started, or has ended if it is nil.
   case stallChanged(Stall?)
   case authChanged(AuthAudit)
-  /// A peer has answered a question after this time.
+  /// The measured round-trip time to a peer.
   case roundTrip(to: NodeID, Duration)
-  /// A peer sent bytes that are no frame of this version.
+  /// A peer sent a frame that this version cannot decode.
   case malformedFrame(from: NodeID, PeerFrameError)
   /// A peer has reported that its data is damaged.
   case peerDamaged(NodeID)
@@ -76,18 +78,19 @@ public enum MemberReport: Equatable, Sendable {
 }
 
 public enum StopReason: Equatable, Sendable {
-  /// A write or sync failed: what is durable is no longer known (fsyncgate), so the log is
-  /// poisoned.
+  /// A write or sync failed. It is no longer known what is durable (fsyncgate), so the log is
+  /// unusable.
   case disk(DiskError)
   /// This member was removed from the cluster.
   case removed
-  /// The cluster knows this member, whose log is empty: its data directory was lost. It must be
-  /// removed from the cluster and added anew.
+  /// The cluster knows this member, but its log is empty, so its data directory was lost. It must
+  /// be removed from the cluster and added again.
   case alreadyBootstrapped
-  /// A peer knows that this member's disk was further than it is: the data directory is an older
-  /// copy. The member must be replaced.
+  /// This member's log ends before an index that it acknowledged to a peer, so the data directory
+  /// is an older copy. The member must be replaced.
   case rolledBack(acknowledged: LogIndex, actual: LogIndex)
-  /// The entry or snapshot at this index is committed, and cannot be read: going on would diverge.
+  /// The committed entry or snapshot at this index cannot be decoded. Skipping it would make this
+  /// member diverge.
   case undecodable(LogIndex)
   /// This file is damaged or missing. Call `StoreMember.rewriteFiles`, then restart the member.
   case damaged(FilePath)

@@ -8,7 +8,7 @@ public struct MemberStats: Sendable {
   public var role: Role
   public var term: Term
   public var leader: NodeID?
-  /// This process has just begun and looks for what its last one had: reads and watches wait.
+  /// Whether the member has just started and is not up to date yet, so that reads and watches wait.
   public var isCatchingUp: Bool
   public var leaderChanges: UInt64
   public var isLearner: Bool
@@ -16,35 +16,35 @@ public struct MemberStats: Sendable {
   public var durableIndex: LogIndex
   public var commitIndex: LogIndex
   public var appliedIndex: LogIndex
-  /// The log's files, in bytes on disk.
+  /// The size of the log's files on disk.
   public var logBytes: UInt64
-  /// A leader is known, and the certificate roles that the cluster was set up with are in force.
+  /// Whether the member has a leader, has caught up, and has applied the initial certificate roles.
   public var isReady: Bool
   public var stall: Stall?
   public var isReceivingSnapshot: Bool
 
   public var revision: Int64
   public var compactRevision: Int64
-  /// A compaction has not yet given back all that it can.
+  /// Whether a compaction is still releasing space.
   public var isCompacting: Bool
   public var keys: Int
   /// The size of the data, its history and the index. It includes no space that a defragmentation
   /// would release, so it is also etcd's size in use.
   public var sizeBytes: UInt64
   public var quotaBytes: UInt64
-  /// Raised alarms, ordered by member, then by kind.
+  /// The active alarms, ordered by member, then by kind.
   public var alarms: [AlarmMember]
 
-  /// Writes without an answer, of this member's own clients.
+  /// The pending writes of this member's own clients.
   public var proposalsPending: Int
-  /// Commands of committed batches, whoever proposed them.
+  /// The commands in committed batches, from all members.
   public var proposalsCommitted: UInt64
   public var proposalsApplied: UInt64
-  /// Own clients' writes that ended in an error.
+  /// The writes of this member's own clients that failed.
   public var proposalsFailed: UInt64
   public var readsPending: Int
   public var readsFailed: UInt64
-  /// Range requests taken.
+  /// The number of range requests received.
   public var ranges: UInt64
 
   public var watchStreams: Int

@@ -3,33 +3,35 @@ public import KVStore
 import Protobuf
 public import Raft
 
-/// What members tell each other. A frame's first byte is the format's version, its second the kind;
-/// numbers are little-endian or varints. The transport authenticates the sender and checks lengths
-/// and checksums; the content is checked here, byte by byte.
+/// A message between members. The first byte is the format version and the second is the kind.
+/// Numbers are little-endian or varints. The transport authenticates the sender and checks lengths
+/// and checksums; this type validates the content.
 enum PeerFrame: Equatable {
   case raft(Message)
-  /// Writes of a follower's clients, for the leader of `term` to propose, in that term or never.
-  /// `incarnation` and `number` name the frame among those of its sender: the leader takes none twice.
+  /// Writes that a follower forwards to the leader of `term`, which proposes them in that term or
+  /// never. `incarnation` and `number` identify the frame, so that the leader ignores duplicates.
   case forward(incarnation: UInt64, number: UInt64, term: Term, commands: [KVCommand])
-  /// Of what was forwarded for `term` these requests were not proposed: they may be sent elsewhere.
+  /// These requests, forwarded for `term`, were not proposed and may be sent again.
   case forwardRejected(term: Term, requests: [UInt64])
-  /// Send the bytes of a file of your newest snapshot from `offset` on. No file name: its manifest.
+  /// Requests a file of the latest snapshot, from `offset` on. An empty file name means the
+  /// manifest.
   case fetch(snapshot: LogIndex, file: Bytes, offset: UInt64)
-  /// `total`: the file's length.
+  /// A part of a snapshot file. `total` is the file's length.
   case chunk(snapshot: LogIndex, file: Bytes, offset: UInt64, total: UInt64, bytes: Bytes)
-  /// A newer snapshot has taken that one's place: begin again.
+  /// The snapshot was replaced by a newer one, so the transfer must restart.
   case snapshotExpired(snapshot: LogIndex)
-  /// From a member with an empty log: does the cluster know me?
+  /// A member with an empty log queries whether it has participated in the cluster before.
   case bootstrapCheck
-  /// The answer: whether the sender's state holds what that member published of itself.
+  /// `isKnown` is whether the sender's state contains that member's published attributes.
   case bootstrapCheckResponse(isKnown: Bool)
-  /// The newest roster that the sender knows to be committed.
+  /// The latest member list that the sender knows to be committed.
   case memberList(MemberList)
   /// The receiver was removed from the cluster, and may stop.
   case removed
-  /// The sender's promise, the disk that it started with, and what it remembers of the receiver.
+  /// The sender's current watermark, its disk position at startup, and the receiver's last
+  /// watermark.
   case watermarks(DiskWatermark, startup: DiskWatermark, receiver: DiskWatermark)
-  /// Asks for this number back at once, to measure the round trip.
+  /// Requests an immediate `pong` with this number, to measure the round-trip time.
   case ping(UInt64)
   case pong(UInt64)
   /// The sender has left Raft to repair its checkpoint.
@@ -58,7 +60,7 @@ enum PeerFrame: Equatable {
     case hashResponse = 16
   }
 
-  /// The frame of a message between Raft nodes but for an append's entries, which follow.
+  /// Encodes a Raft message without the entries of an append, which the caller adds.
   static func encodedHeader(of message: Message) -> Bytes {
     var buffer = ByteBuffer(capacity: 64)
     buffer.write(Self.version)
@@ -80,7 +82,7 @@ enum PeerFrame: Equatable {
       buffer.write(littleEndian: incarnation)
       buffer.write(varint: number)
       buffer.write(varint: term.value)
-      // A batch without a time: the leader gives commands theirs.
+      // The batch has no timestamps, because the leader assigns them.
       CommandBatch(
         clusterMilliseconds: 0, wallTime: WallTime(milliseconds: 0), commands: commands
       ).encode(into: &buffer)
@@ -172,7 +174,7 @@ enum PeerFrame: Equatable {
     }
   }
 
-  /// Reads a frame whose kind says how long it is.
+  /// Decodes a frame whose length is determined by its kind.
   private static func decodeFixedSize(_ kind: Kind, _ body: Bytes) throws(PeerFrameError)
     -> PeerFrame
   {
@@ -265,7 +267,7 @@ extension HashPoint {
   }
 }
 
-/// Why a peer's frame cannot be read.
+/// An error in decoding a peer's frame.
 public enum PeerFrameError: Error, Equatable {
   case unknownVersion(UInt8)
   case unknownKind(UInt8)

@@ -3,32 +3,32 @@ import EtcdAPI
 import KVStore
 import Raft
 
-/// Writes of this member's clients that have no answer yet, by the numbers that their commands
-/// bear.
+/// The writes of this member's clients that have no response yet, by request number.
 ///
-/// Numbers grow by one and start anywhere: another life of this member used others, so that an
-/// answer to one of its commands finds nobody here.
+/// Numbers are consecutive from a random start, so that a command from a previous process of this
+/// member does not match a current write.
 struct PendingWrites {
   enum Client {
     case unary(RequestOrigin)
     /// One message on a LeaseKeepAlive stream.
     case keepAlive(RequestOrigin)
     case memberChange(RequestOrigin, MemberChange)
-    /// A write that is refused as soon as the alarm stands, which is proposed in its place.
+    /// A write that exceeded the quota. The alarm is proposed instead, and the write fails once it
+    /// is active.
     indirect case overQuota(Client)
     /// A step of a call to the Lock or Election service.
     case lock(RequestOrigin)
     /// An Authenticate call that waits for the store to have a token secret.
     indirect case authenticate(RequestOrigin, AuthenticateRequest)
-    /// The member itself.
+    /// A write by the member itself, without a client.
     case system
   }
 
   struct Write {
     let client: Client
     let deadline: Instant
-    /// What was proposed in a term, here or at the leader that it was forwarded to. nil while it
-    /// waits here, and where a snapshot may have brought its outcome.
+    /// The command and the term in which it was proposed or forwarded. Nil while it is queued, or
+    /// if a snapshot may contain its outcome.
     var sent: Sent?
   }
 
@@ -37,7 +37,7 @@ struct PendingWrites {
     let command: KVCommand
   }
 
-  /// All numbers below are answered.
+  /// The lowest number that may be pending.
   private(set) var first: UInt64
   private var slots = Deque<Write?>()
   private(set) var count = 0
@@ -66,13 +66,13 @@ struct PendingWrites {
     return slots[position] != nil
   }
 
-  /// Notes that a command was proposed or forwarded in `term`.
+  /// Records that a command was proposed or forwarded in `term`.
   mutating func setSent(_ command: KVCommand, in term: Term) {
     guard let position = position(command.request) else { return }
     slots[position]?.sent = Sent(term: term, command: command)
   }
 
-  /// Takes back a command that the leader of `term` did not propose.
+  /// Marks a command that the leader of `term` rejected as unsent, and returns it.
   mutating func reclaimRejected(_ number: UInt64, in term: Term) -> KVCommand? {
     guard let position = position(number), var write = slots[position], let sent = write.sent,
       sent.term == term
@@ -82,11 +82,12 @@ struct PendingWrites {
     return sent.command
   }
 
-  /// Takes back what was sent in terms before `term` and has no outcome, oldest first.
+  /// Marks the pending commands that were sent before `term` as unsent, and returns them oldest
+  /// first.
   ///
-  /// Call when an entry of `term` is applied. Terms never decrease along the log (Raft §5.3), and a
-  /// command is proposed in the term that it was sent in or never: those were not and never will
-  /// be.
+  /// Call it when an entry of `term` is applied. Terms never decrease in the log (Raft §5.3), and a
+  /// command is proposed only in the term in which it was sent, so these commands can never be
+  /// committed.
   mutating func reclaimLost(before term: Term) -> [KVCommand] {
     var lost: [KVCommand] = []
     for position in 0..<slots.count {
@@ -98,7 +99,7 @@ struct PendingWrites {
     return lost
   }
 
-  /// A snapshot took the place of entries: what was sent may be part of it.
+  /// Prevents all sent commands from being resent, because an installed snapshot may contain them.
   mutating func forgetSent() {
     for position in 0..<slots.count {
       guard var write = slots[position], write.sent != nil else { continue }
@@ -114,7 +115,7 @@ struct PendingWrites {
     return write
   }
 
-  /// Takes out the oldest write if its deadline has passed. Deadlines are in the order of numbers.
+  /// Removes the oldest write if its deadline has passed. Deadlines increase with the numbers.
   mutating func removeExpired(at instant: Instant) -> Write? {
     dropCompleted()
     guard let oldest = slots.first, let write = oldest, write.deadline <= instant else {

@@ -1,10 +1,10 @@
 import Base
 import Raft
 
-/// Makes frames of the messages between Raft nodes. What several followers lack of the log is
-/// encoded once for all of them: each frame has its own head, and shares the rest.
+/// Encodes Raft messages as frames. Entries that several followers need are encoded once: each
+/// frame has its own header and shares the rest.
 struct RaftFrames {
-  /// Of the last append in this turn.
+  /// The encoded entries of the last append in this step.
   private var entries: EncodedEntries?
 
   mutating func frame(_ message: Message) -> [Bytes] {
@@ -21,6 +21,6 @@ struct RaftFrames {
     return [PeerFrame.encodedHeader(of: message)] + encoded.chunks
   }
 
-  /// Followers that need the same later get it anew: the memory is not kept for them.
+  /// Releases the cached entries at the end of a step.
   mutating func clearCache() { entries = nil }
 }

@@ -3,16 +3,17 @@ import EtcdAPI
 import KVStore
 import Raft
 
-/// A read that waits for its turn.
+/// A queued read request.
 struct WaitingRead {
   let origin: RequestOrigin
   let identity: ClientIdentity?
   let query: Query
   let deadline: Instant
 
-  /// The large requests lie on the heap, so that the most common one is cheap to move.
+  /// The kind of read. Large requests are `indirect`, so that the most common case is cheap to
+  /// move.
   enum Query {
-    /// A range that asks for one key as it is now, and for nothing else.
+    /// A plain get of one key at the current revision.
     case key(Bytes)
     indirect case range(RangeRequest)
     indirect case transaction(TxnRequest)
@@ -40,48 +41,51 @@ struct WaitingRead {
   }
 }
 
-/// Linearizable reads on their way: gathered in a turn, confirmed together by one quorum round that
-/// begins after they came, and answered once the state has reached the index that it gave.
+/// The queue of pending reads. The linearizable reads of one step are confirmed together by a
+/// quorum round that starts after they arrive. They are served once the applied index reaches the
+/// round's read index.
 struct ReadQueue {
   private struct Round {
     let context: ReadContext
     var reads: [WaitingRead]
-    /// nil: not confirmed yet.
+    /// The read index, or nil until the round is confirmed.
     var index: LogIndex?
     var isFailed = false
   }
 
-  /// Rounds asked for at once; further reads gather meanwhile.
+  /// The maximum number of concurrent rounds. Further reads wait for the next one.
   private static let roundsMax = 4
-  /// A round begins with room for as many reads as the one before it had, up to this number.
+  /// The maximum capacity that is reserved for the next round, based on the size of the previous
+  /// one.
   private static let reservedCapacityMax = 256
 
   private(set) var count = 0
-  /// How many linearizable reads were ever added.
+  /// The total number of linearizable reads that were added.
   private(set) var addedCount: UInt64 = 0
   private var waiting: [WaitingRead] = []
-  /// In the order in which they were begun.
+  /// The rounds, in the order in which they started.
   private var rounds = Deque<Round>()
   private var nextContext: UInt64 = 0
-  /// Answerable at once.
+  /// The serializable reads, which can be served immediately.
   private var ready = Deque<WaitingRead>()
-  /// The rest of the round that is being answered, in reverse, so that no read is copied.
+  /// The remaining reads of the round being served, in reverse order so that none is copied.
   private var serving: [WaitingRead] = []
 
-  /// A read that needs a quorum's word.
+  /// Adds a linearizable read.
   mutating func add(_ read: consuming WaitingRead) {
     waiting.append(read)
     count += 1
     addedCount += 1
   }
 
-  /// A read of the state as it is.
+  /// Adds a serializable read.
   mutating func addReady(_ read: WaitingRead) {
     ready.append(read)
     count += 1
   }
 
-  /// Begins a round for what was gathered; nil where nothing was, or enough rounds are under way.
+  /// Starts a round for the waiting reads. Returns nil if there are none, or too many rounds are in
+  /// progress.
   mutating func startRound() -> ReadContext? {
     guard !waiting.isEmpty, rounds.count < Self.roundsMax else { return nil }
     let context = ReadContext(nextContext)
@@ -99,7 +103,7 @@ struct ReadQueue {
     }
   }
 
-  /// The round's reads begin again, with the next round.
+  /// Moves the reads of a failed round to the next round.
   mutating func retry(_ context: ReadContext) {
     for position in 0..<rounds.count where rounds[position].context == context {
       waiting = rounds[position].reads + waiting
@@ -109,7 +113,7 @@ struct ReadQueue {
     while let oldest = rounds.first, oldest.isFailed { _ = rounds.popFirst() }
   }
 
-  /// Whether `next` would give one.
+  /// Whether `next` would return a read.
   func isReady(applied index: LogIndex) -> Bool {
     if !ready.isEmpty || !serving.isEmpty { return true }
     guard let oldest = rounds.first else { return false }
@@ -118,7 +122,7 @@ struct ReadQueue {
     return needed <= index && !oldest.reads.isEmpty
   }
 
-  /// Returns the keys of the next few answerable reads that each ask for one key.
+  /// Returns the keys of the next single-key reads that can be served, for prefetching.
   func nextKeys(countMax: Int) -> [Bytes] {
     var keys: [Bytes] = []
     func addKey(_ query: WaitingRead.Query) {
@@ -134,7 +138,7 @@ struct ReadQueue {
     return keys
   }
 
-  /// The next read that the state, applied up to `index`, answers.
+  /// Returns the next read that can be served at the applied `index`.
   mutating func next(applied index: LogIndex) -> WaitingRead? {
     if serving.isEmpty, ready.isEmpty { dequeueRound(applied: index) }
     guard let read = serving.isEmpty ? ready.popFirst() : serving.removeLast() else {
@@ -144,7 +148,7 @@ struct ReadQueue {
     return read
   }
 
-  /// Makes the oldest round's reads answerable, if the state has reached its index.
+  /// Moves the oldest round's reads to `serving`, if its read index is applied.
   private mutating func dequeueRound(applied index: LogIndex) {
     while serving.isEmpty, !rounds.isEmpty {
       guard rounds[0].isFailed || rounds[0].index.map({ $0 <= index }) == true else { return }
@@ -154,7 +158,7 @@ struct ReadQueue {
     serving.reverse()
   }
 
-  /// Takes out what nobody answered in time.
+  /// Removes and returns the reads whose deadline has passed.
   mutating func removeExpired(at instant: Instant) -> [WaitingRead] {
     var expired: [WaitingRead] = []
     func isExpired(_ read: WaitingRead) -> Bool { read.deadline <= instant }
@@ -170,7 +174,8 @@ struct ReadQueue {
 }
 
 extension RangeRequest {
-  /// Whether the answer is the same as for the key alone. No limit or order changes one record.
+  /// Whether the request is equivalent to a get of the key. Limit and order do not affect a single
+  /// key.
   fileprivate var isPlainGet: Bool {
     rangeEnd.isEmpty && revision == 0 && !keysOnly && !countOnly
       && minModRevision | maxModRevision | minCreateRevision | maxCreateRevision == 0

@@ -1,14 +1,14 @@
 public import Base
 public import EtcdAPI
 
-/// What the core hands back in one turn: messages as ranges of one buffer, and how streams end.
+/// The responses of one step: messages as ranges of one buffer, and the final statuses of streams.
 public struct ReplyBatch: Sendable {
   public enum Item: Sendable {
-    /// A message: `bytes` is a range of `buffer`. A stream stays open behind it.
+    /// A message of a stream, which stays open. `bytes` is a range of `buffer`.
     case message(RequestOrigin, bytes: Range<Int>)
-    /// A unary call's only message: the stream ends with status OK behind it.
+    /// The response of a unary call, which then ends with status OK.
     case response(RequestOrigin, bytes: Range<Int>)
-    /// A unary call's only message has so many bytes. They follow in parts, and then its `end`.
+    /// The start of a unary response of `byteCount` bytes. Its `part` items and an `end` follow.
     case longResponse(RequestOrigin, byteCount: Int)
     case part(RequestOrigin, bytes: Range<Int>)
     /// The stream ends with this status.
@@ -25,8 +25,8 @@ public struct ReplyBatch: Sendable {
 
   public var isEmpty: Bool { items.isEmpty }
 
-  /// An empty batch with room for as much as this one holds, since a turn mostly answers about as
-  /// much as the turn before it. The room is bounded, for an idle member keeps it.
+  /// An empty batch with the capacity of this one, because consecutive steps are usually similar.
+  /// The capacity is limited, because an idle member retains it.
   var nextBatch: ReplyBatch {
     var next = ReplyBatch()
     next.items.reserveCapacity(min(items.count, 512))

@@ -11,7 +11,7 @@ public enum Stall: Hashable, Sendable {
   /// The log has entries that a quorum does not commit.
   case commit
 
-  /// The error of health checks and of refused requests.
+  /// The error status for health checks and rejected requests.
   public var status: EtcdStatus {
     switch self {
     case .disk, .ownDisk:
@@ -41,7 +41,7 @@ struct StallDetector {
   private var diskTicks = 0
   private var commitIndex = LogIndex.zero
   private var commitTicks = 0
-  /// The end of the log when the current measurement of the other members' disks began.
+  /// The last log index when the current measurement of the other members' disks started.
   private var measuredFrom: LogIndex?
 
   /// `timeoutTicks` is the election timeout, but at least one second.

@@ -5,13 +5,14 @@ import Protobuf
 import Raft
 
 extension StoreMember {
-  /// Applies committed entries in order, as many as one turn has room for.
+  /// Applies committed entries in order, up to the limit for one step.
   mutating func applyCommitted() {
-    // The turn that ends a long deletion is for the reads that have waited.
+    // A step that continues a long deletion applies nothing else, so that waiting reads are served
+    // when it ends.
     guard !keySpace.isApplying else { return apply(batch: nil) }
     var bytes = 0
     while applied.index < raft.commitIndex, bytes < configuration.limits.appliedBytesPerStep {
-      // A few at a time: most turns have one.
+      // Fetch only a few entries at a time, because most steps have just one.
       let last = min(raft.commitIndex.value, applied.index.value + 16)
       for entry in raft.entries(from: applied.index.next, through: LogIndex(last)) {
         apply(entry)
@@ -26,7 +27,7 @@ extension StoreMember {
     precondition(entry.index == applied.index.next, "entries are applied in order")
     if entry.term > applied.term {
       requeueLost(before: entry.term)
-      // Between leaders cluster time stood still: the new one's goes on from here.
+      // Cluster time did not advance between leaders, so the new leader's time continues from now.
       appliedAt = now.instant
     }
     applied = entry.id
@@ -47,7 +48,7 @@ extension StoreMember {
         stop(.undecodable(entry.index))
       }
     }
-    // From its own term's first entry on a leader knows what time its predecessors gave.
+    // After the first entry of its term, a leader has applied all timestamps of earlier leaders.
     if clusterClock == nil, raft.role == .leader, entry.term == raft.term, !isStopped {
       clusterClock = ClusterClock(base: keySpace.clusterMilliseconds, start: leaseClock.now)
     }
@@ -60,11 +61,11 @@ extension StoreMember {
       revision: keySpace.revision, raftTerm: raft.term.value)
   }
 
-  /// Applies a batch or, for nil, goes on with the one that a long deletion has interrupted.
+  /// Applies a batch. With nil, continues the batch that a long deletion interrupted.
   private mutating func apply(batch: CommandBatch?) {
     var outcomes = AppliedOutcomes()
     let (id, keysMax) = (configuration.id, configuration.limits.deletedKeysPerStep)
-    // Answers are written where the reply's other messages are: no copy.
+    // Write the responses directly into the reply buffer, to avoid a copy.
     swap(&outcomes.buffer, &reply.buffer)
     if let batch {
       appliedAt = now.instant
@@ -94,7 +95,7 @@ extension StoreMember {
   private mutating func sendResponses(_ outcomes: AppliedOutcomes) {
     for item in outcomes.items {
       guard let write = pendingWrites.remove(item.request) else { continue }
-      // A write of this process is committed behind all that earlier ones had.
+      // A write of this process was committed after everything that earlier processes applied.
       catchUp.recordLeaderIndex(applied.index)
       switch item.result {
       case .response(let bytes):
@@ -110,25 +111,24 @@ extension StoreMember {
         }
       case .rejected(let error):
         endCall(write.client, error.status)
-        // Somebody else had done what this member proposed of itself: nothing failed.
+        // A rejected system write is not a failure: another request has already made the change.
         if case .system = write.client { continue }
         counters.proposalsFailed += 1
       }
     }
   }
 
-  /// Returns bytes of the reply's buffer in storage of their own, so that the buffer is not shared.
+  /// Returns a copy of a range of the reply buffer, so that the buffer is not shared.
   func copyOfReply(_ range: Range<Int>) -> Bytes { Bytes(reply.buffer.bytes[range].array) }
 
-  // MARK: - What members propose of themselves
+  // MARK: - System proposals
 
-  /// A cluster set up with certificate roles has not applied them yet.
+  /// Whether certificate roles are configured but not applied yet.
   var lacksCertificateRoles: Bool {
     configuration.certificateRoles != nil && keySpace.certificateRolesRevision == 0
   }
 
-  /// Once a tick: proposes what the state lacks and nobody asks for. With nothing to change,
-  /// nothing is written.
+  /// Proposes the writes that no client requests, once per tick. An idle cluster writes nothing.
   mutating func proposeMaintenance() {
     publishAttributes()
     seedCertificateRoles()
@@ -138,7 +138,7 @@ extension StoreMember {
       return
     }
     updateNoSpaceAlarm()
-    // Expiry is decided while applying: an empty batch brings the time that a lease waits for.
+    // Leases expire during apply, so an empty batch advances the cluster time when one is due.
     let isLeaseDue = keySpace.nextLeaseExpiryMilliseconds.map { $0 <= milliseconds } ?? false
     // Members estimate TTLs from the time of the last batch, which is wrong during a pause.
     let areTTLsStale = leaseClock.isPaused && now.instant - appliedAt >= .seconds(1)
@@ -147,8 +147,8 @@ extension StoreMember {
     }
   }
 
-  /// Every member tells its name, its URLs and its format, once and after each change; first when
-  /// its log is durable, for then the cluster counts on it.
+  /// Publishes this member's name, URLs and format if they have changed. It waits until the log is
+  /// durable, because from then on the cluster expects this member to have data.
   mutating func publishAttributes() {
     guard raft.leader != nil, raft.durableIndex > .zero,
       membership.memberList[configuration.id] != nil,
@@ -161,13 +161,15 @@ extension StoreMember {
     ).encoded
     let published = keySpace.memberAttributes.first { $0.member == configuration.id }
     if published?.record == record { return }
-    // From here on a peer may know this member by this very start, and a late answer may say so.
+    // From now on peers may know this member from the current process, so ignore late bootstrap
+    // check responses.
     bootstrapCheck.hasEmptyLog = false
     proposeSystemWrite(.attributes, .memberAttributes, record)
   }
 
-  /// The leader begins; others give it time, for it may have been started without a document. The
-  /// first one counts: once roles are in force, no member may replace them by itself.
+  /// Proposes the configured certificate roles if the cluster has none. Followers wait first, and
+  /// step in because the leader may have no document. Once roles are applied, no member replaces
+  /// them automatically.
   mutating func seedCertificateRoles() {
     guard lacksCertificateRoles, let document = configuration.certificateRoles,
       raft.leader != nil, !systemProposals.isPending(.roles, pendingWrites)
@@ -182,8 +184,8 @@ extension StoreMember {
       .roles, .certificateRoles, document, as: keySpace.isAuthEnabled ? .store : nil)
   }
 
-  /// Proposes an ordinary Compact, so that all members compact alike. It is refused where a client
-  /// was faster, which is as good.
+  /// Proposes an ordinary Compact, so that all members compact identically. It is harmlessly
+  /// rejected if a client has compacted first.
   private mutating func proposeAutoCompaction() {
     let status = AutoCompaction.Status(
       revision: keySpace.revision, compactRevision: keySpace.compactRevision,
@@ -204,7 +206,7 @@ extension StoreMember {
   }
 }
 
-/// What a member has proposed of itself: one at a time of each.
+/// The writes that a member has proposed itself. At most one per topic is pending.
 struct SystemProposals {
   enum Topic: Int {
     case attributes
@@ -215,7 +217,7 @@ struct SystemProposals {
   }
 
   private var numbers: [UInt64?] = [nil, nil, nil, nil, nil]
-  /// Ticks under a leader for which certificate roles were lacking.
+  /// The number of ticks with a leader but without certificate roles.
   var ticksWithoutRoles = 0
 
   mutating func record(_ topic: Topic, number: UInt64) {

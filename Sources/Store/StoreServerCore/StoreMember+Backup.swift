@@ -3,18 +3,18 @@ import EtcdAPI
 import KVStore
 import Protobuf
 
-/// A backup that a client is reading: etcd's `MaintenanceResult.Snapshot`. Whoever runs the member adds
-/// the SHA-256 with which etcd ends one.
+/// A backup that a client is reading: etcd's `MaintenanceResult.Snapshot`. The server appends the
+/// final SHA-256.
 struct OpenBackup {
   let origin: RequestOrigin
   var writer: IncrementalBackup
-  /// Since when its client has taken nothing; nil while it does.
+  /// When the client stopped reading, or nil while it reads.
   var congestedSince: Instant?
 
-  /// Each holds on to history that a compaction would free.
+  /// The maximum number of open backups. Each retains history that a compaction would free.
   static let countMax = 4
   static let readTimeout = Duration.seconds(30)
-  /// The bytes of state that one turn goes through, and the most that one message carries.
+  /// The bytes of state that one step processes, and the maximum size of one message.
   static let sliceBytes = 512 << 10
 }
 
@@ -40,7 +40,7 @@ extension StoreMember {
     }
   }
 
-  /// Sends one slice of the backup whose turn it is.
+  /// Sends one slice of the next backup, in round-robin order.
   mutating func continueBackups() {
     guard let index = backups.firstIndex(where: { $0.congestedSince == nil }) else { return }
     var backup = backups.remove(at: index)

@@ -4,38 +4,37 @@ import EtcdAPI
 import KVStore
 import Raft
 
-/// The requests that wait until a member that has just started has a current state.
+/// Holds back requests until a member that has just started is up to date.
 ///
 /// A member starts with the state of its last checkpoint. Serializable reads and new watches wait
 /// for the rest: a range would lack keys, and a watch "from now" would report old writes as new.
 ///
 /// ```
-///   started --> a leader says what is committed --> that is applied --> over
-///      \------> no leader for an election timeout, and the state is all this member had --> over
+///   started --> the leader sends a read index --> that index is applied --> complete
+///      \------> no leader for an election timeout, and the previous state is restored --> complete
 /// ```
 ///
-/// Two members keep waiting without a leader. After a power loss, a member may have had more than
-/// its disk shows. A member that has never caught up has a state from before it joined, in which
-/// authentication may still be disabled.
+/// In two cases the member keeps waiting without a leader. After a power loss, it may have applied
+/// more than its disk shows. If it has never caught up, its state is from before it joined, and
+/// authentication may still be disabled in it.
 struct CatchUp {
-  /// The context of the read that asks a leader how far the cluster is; clients' are counted from
-  /// 0.
+  /// The context of the catch-up read. The contexts of client reads count up from 0.
   static let context = ReadContext(.max)
 
-  /// At this index the state is all that this member had; nil where only a leader can tell.
+  /// The last index that the previous process applied, or nil if that is unknown.
   let previousAppliedIndex: LogIndex?
   private(set) var isComplete = false
-  /// The state at this index has all that was committed when this process began.
+  /// An index that includes everything that was committed when this process started.
   private(set) var leaderIndex: LogIndex?
   var isReadPending = false
-  /// Ticks in a row without a leader.
+  /// The number of consecutive ticks without a leader.
   var ticksWithoutLeader = 0
   /// Ticks since the member started.
   var ticks = 0
   var reads: [WaitingRead] = []
   var watches: [HeldWatch] = []
 
-  /// A request on a watch stream that waits with the stream's others.
+  /// A watch request that waits for the catch-up to complete.
   struct HeldWatch {
     let origin: RequestOrigin
     let identity: ClientIdentity?
@@ -46,10 +45,11 @@ struct CatchUp {
     self.previousAppliedIndex = previousAppliedIndex
   }
 
-  /// Requests that wait.
+  /// The number of waiting requests.
   var count: Int { reads.count + watches.count }
 
-  /// A leader's word, given behind this process' start: the first one is enough.
+  /// Records a commit index that a leader confirmed after this process started. Only the first is
+  /// kept.
   mutating func recordLeaderIndex(_ index: LogIndex) {
     if leaderIndex == nil { leaderIndex = index }
   }
@@ -58,8 +58,7 @@ struct CatchUp {
 }
 
 extension StoreMember {
-  /// Asks the leader how far the cluster is, and lets the waiting requests go once this member is
-  /// as far.
+  /// Requests a read index from the leader, and releases the waiting requests once it is applied.
   mutating func advanceCatchUp() {
     guard !catchUp.isComplete else { return }
     if !catchUp.isReadPending, raft.leader != nil {
@@ -111,7 +110,8 @@ extension StoreMember {
 
   private mutating func completeCatchUp() {
     catchUp.complete()
-    // What a new cluster needs before it is fully of use does not wait for the next tick.
+    // Propose these now instead of at the next tick, because a new cluster is not usable without
+    // them.
     publishAttributes()
     seedCertificateRoles()
     releaseHeldWrites()

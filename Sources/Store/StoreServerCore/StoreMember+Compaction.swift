@@ -2,12 +2,13 @@ import Base
 import EtcdAPI
 import KVStore
 
-/// Gives back the room of what was compacted, a slice in each turn.
+/// Releases the space of compacted history, one slice per step.
 extension StoreMember {
   /// A member of an older format could not read a snapshot whose segments have holes.
   private static let formatWithHoles: UInt64 = 3
 
-  /// A compaction waits while a peer fetches the segments that it would rewrite.
+  /// Whether compaction can continue. It pauses while a peer fetches the segments that it would
+  /// rewrite.
   var isCompactionDue: Bool { keySpace.isCompacting && checkpoint.servingTicks == 0 }
 
   mutating func continueCompaction() {
@@ -18,13 +19,13 @@ extension StoreMember {
       if !keySpace.hasPendingCompaction { finishCompaction() }
     }
     guard !defragmenting.isEmpty, !keySpace.hasPendingCompaction else { return }
-    // The response has no field that etcd fills.
+    // etcd's Defragment response is empty.
     reply.items += defragmenting.map { .response($0, bytes: 0..<0) }
     defragmenting = []
   }
 
-  /// What was rewritten lies in memory, and its old files on disk, until the next checkpoint: an
-  /// idle store would wait long for that.
+  /// Requests a checkpoint, because rewritten segments stay in memory and their old files on disk
+  /// until the next one. An idle store would wait a long time for that.
   private mutating func finishCompaction() {
     effects.append(.report(.compacted(revision: keySpace.compactRevision)))
     let current = Set(keySpace.segments)

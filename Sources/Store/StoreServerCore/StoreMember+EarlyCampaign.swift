@@ -1,12 +1,14 @@
 import Base
 import Raft
 
-/// A member that has just started asks for votes at once, and again whenever a peer appears.
+/// A member that has just started campaigns immediately, and again whenever a peer connects.
 ///
-/// Raft would wait for an election time-out first, so a cluster that was off would be silent for a
-/// second or two. A pre-vote disturbs no leader (thesis §9.6), so asking early costs nothing.
+/// Raft would first wait for an election timeout, which would delay a restarted cluster by a second
+/// or two. A pre-vote does not disrupt an existing leader (thesis §9.6), so campaigning early is
+/// safe.
 struct EarlyCampaign {
-  /// Once the term is a later one, somebody's election is under way, and must not be disturbed.
+  /// The term at startup. A later term means that an election is in progress and must not be
+  /// disrupted.
   let term: Term
   let end: Instant
 }

@@ -2,7 +2,7 @@ import Base
 import EtcdAPI
 import KVStore
 
-/// A hash that a client waits for. Hashes are computed one after the other, a slice in each turn.
+/// A hash that a client is waiting for. Hashes are computed sequentially, one slice per step.
 struct OpenHash {
   let origin: RequestOrigin
   var reading: IncrementalHash

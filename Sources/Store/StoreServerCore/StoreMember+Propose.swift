@@ -4,26 +4,27 @@ import KVStore
 import Raft
 import WAL
 
-/// Writes that no log entry carries yet.
+/// The writes that wait to be proposed in a log entry.
 struct ProposalQueue {
   private(set) var commands: [KVCommand] = []
   private(set) var bytes = 0
-  /// When the oldest came.
+  /// When the oldest command arrived.
   private(set) var since: Instant?
-  /// Came back unproposed; they wait for the next tick, so that two members without a leader do not
-  /// pass them to and fro.
+  /// The commands that a leader rejected. They wait for the next tick, so that two members without
+  /// a leader do not keep forwarding them to each other.
   private var deferred: [KVCommand] = []
-  /// The time for which the shell was last asked to wake the member.
+  /// The time of the last requested wake-up.
   var wakeTime: Instant?
 
-  /// A batch begins with room for as many commands as the one before it had, up to this number.
+  /// The maximum capacity that is reserved for the next batch, based on the size of the previous
+  /// one.
   private static let reservedCapacityMax = 256
 
   var isEmpty: Bool { commands.isEmpty }
 
-  /// What a command takes in an entry, about.
+  /// Returns the approximate size of a command in a log entry.
   static func size(_ command: KVCommand) -> Int {
-    // The leader adds a whole roster to a change of members, so no batch holds many.
+    // The leader adds the full member list to a membership change, so a batch may hold only a few.
     command.body.count + (command.kind == .memberChange ? 256 << 10 : 64)
   }
 
@@ -42,7 +43,7 @@ struct ProposalQueue {
     deferred.removeAll()
   }
 
-  /// The oldest commands, up to `bytesMax` but at least one.
+  /// Returns the oldest commands that fit in `bytesMax`, but at least one.
   func prefix(bytesMax: Int) -> [KVCommand] {
     guard bytes > bytesMax else { return commands }
     var count = 0
@@ -71,13 +72,14 @@ struct ProposalQueue {
   }
 }
 
-/// Frames of forwarded writes: those that this member sends, and the last one taken of each peer.
+/// Numbers the forward frames that this member sends, and detects duplicates among those that it
+/// receives.
 struct ForwardTracker {
   private let incarnation: UInt64
   private var lastNumber: UInt64 = 0
   private var lastAccepted: [NodeID: (life: UInt64, number: UInt64)] = [:]
 
-  /// `incarnation`: a random number, another one at every start.
+  /// `incarnation` is a random number that differs at each start.
   init(incarnation: UInt64) {
     self.incarnation = incarnation
   }
@@ -87,7 +89,7 @@ struct ForwardTracker {
     return .forward(incarnation: incarnation, number: lastNumber, term: term, commands: commands)
   }
 
-  /// False where the frame was taken before: a repeated frame must not repeat its writes.
+  /// Returns false if the frame is a duplicate, whose writes must not be proposed again.
   mutating func accept(_ peer: NodeID, incarnation: UInt64, number: UInt64) -> Bool {
     if let last = lastAccepted[peer], last.life == incarnation, number <= last.number {
       return false
@@ -98,12 +100,12 @@ struct ForwardTracker {
 }
 
 extension StoreMember {
-  /// While a write to the log is under way commands gather, up to this size or age: then they are
-  /// proposed all the same, for replication does not wait for the local disk.
+  /// While the log is being written, commands are batched up to this size or delay. They are then
+  /// proposed anyway, because replication does not wait for the local disk.
   private static let batchingBytesMax = 64 << 10
   private static let batchingDelayMax: Duration = .milliseconds(2)
 
-  /// Queues a checked write of a client.
+  /// Queues a validated write for proposal.
   mutating func propose(
     _ kind: KVCommand.Kind, _ body: Bytes, _ identity: ClientIdentity?,
     for client: PendingWrites.Client
@@ -118,14 +120,14 @@ extension StoreMember {
     proposalQueue.add(command, at: now.instant)
   }
 
-  /// Whether a further request is one too many.
+  /// Whether the limit on pending requests or queued bytes is reached.
   var isFull: Bool {
     pendingWrites.count + reads.count + ranges.count + hashes.count + catchUp.count
       >= configuration.limits.requestsPendingMax
       || proposalQueue.bytes >= configuration.limits.queuedWriteBytesMax
   }
 
-  /// Proposes what gathered, or forwards it to the leader.
+  /// Proposes the queued writes, or forwards them to the leader.
   mutating func dispatchWrites() {
     guard !proposalQueue.isEmpty else { return }
     if raft.role == .leader {
@@ -142,7 +144,8 @@ extension StoreMember {
       || now.instant - since >= Self.batchingDelayMax
   }
 
-  /// Without this a slow disk would hold a lone write back until the next tick.
+  /// Schedules a wake-up, because a slow disk would otherwise delay a single write until the next
+  /// tick.
   private mutating func wakeWhenDue() {
     guard let since = proposalQueue.since else { return }
     if let wakeTime = proposalQueue.wakeTime, wakeTime > now.instant { return }
@@ -163,7 +166,8 @@ extension StoreMember {
     }
   }
 
-  /// Proposes one batch, stamped with cluster time; false where Raft takes none now.
+  /// Proposes one batch, stamped with the cluster time. Returns false if Raft does not accept it
+  /// now.
   mutating func proposeBatch(_ commands: [KVCommand]) -> Bool {
     guard let milliseconds = clusterClock?.milliseconds(at: leaseClock.now) else { return false }
     let batch = CommandBatch(
@@ -176,7 +180,7 @@ extension StoreMember {
       _ = try raft.propose(buffer.take(), into: &raftEffects)
     } catch {
       switch error {
-      // Too much is under way, or another leads soon: the commands wait.
+      // Too much is uncommitted, or leadership is changing, so the commands stay queued.
       case .tooManyUncommittedBytes, .transferring, .configurationPending, .notLeader: return false
       }
     }
@@ -196,10 +200,10 @@ extension StoreMember {
     }
   }
 
-  // MARK: - Others' writes
+  // MARK: - Forwarded writes
 
-  /// Takes a follower's writes, if this member leads in the term that they are meant for and has
-  /// room for them.
+  /// Queues a follower's writes if this member is the leader in their term and has capacity.
+  /// Otherwise rejects them.
   mutating func handleForwarded(_ commands: [KVCommand], from peer: NodeID, in term: Term) {
     let areAllFromPeer = commands.allSatisfy { $0.origin == peer }
     let fromPeer = areAllFromPeer ? commands : commands.filter { $0.origin == peer }
@@ -213,7 +217,7 @@ extension StoreMember {
     forwardedTerm = term
   }
 
-  /// What others forwarded and this member did not propose in its term of office goes back.
+  /// Rejects the forwarded writes that this member did not propose while it was the leader.
   mutating func rejectForwardedWrites() {
     let id = configuration.id
     let forwarded = proposalQueue.commands.filter { $0.origin != id }
@@ -230,7 +234,8 @@ extension StoreMember {
     send(PeerFrame.forwardRejected(term: term, requests: requests), to: peer)
   }
 
-  /// What was sent in an earlier term and did not reach the log never will: it is proposed anew.
+  /// Requeues the writes of earlier terms that are not in the log, because they can never be
+  /// committed.
   mutating func requeueLost(before term: Term) {
     for command in pendingWrites.reclaimLost(before: term) {
       proposalQueue.add(command, at: now.instant)
@@ -241,10 +246,10 @@ extension StoreMember {
     proposalQueue.requeueDeferred(at: now.instant)
   }
 
-  // MARK: - Time
+  // MARK: - Timeouts
 
-  /// Ends what waited too long. A write may still be applied later: its outcome is unknown, so it
-  /// is never begun again here.
+  /// Fails the requests that have timed out. A write may still be applied later, so it is never
+  /// resent.
   mutating func expireRequests() {
     var isAnyExpired = false
     while let write = pendingWrites.removeExpired(at: now.instant) {

@@ -3,8 +3,8 @@ import EtcdAPI
 import KVStore
 import Protobuf
 
-/// Ranges too long for one turn: they are read on, turn by turn, at the revision at which they
-/// began. An answer too long for one turn is written part by part, as fast as its client takes it.
+/// The range requests that take more than one step. They continue at the revision at which they
+/// started. A large response is written in parts, as fast as its client reads it.
 struct OpenRanges {
   struct ActiveRange {
     let read: WaitingRead
@@ -15,37 +15,38 @@ struct OpenRanges {
   struct PendingResponse {
     let origin: RequestOrigin
     var result: RangeResult
-    /// Each part is a message of a RangeStream call.
+    /// Whether each part is a separate message of a RangeStream call.
     let isStream: Bool
   }
 
-  /// Ranges of one size, which wait only for each other.
+  /// A queue for ranges of one size class, so that short ranges do not wait for long ones.
   struct Lane {
     var open = Deque<ActiveRange>()
-    /// Wait for one of the open ones to end.
+    /// The ranges that wait for an open range to finish.
     var waiting = Deque<(read: WaitingRead, request: RangeRequest)>()
 
     var count: Int { open.count + waiting.count }
   }
 
-  /// So many ranges of one lane are read at once. Each holds compactions back.
+  /// The maximum number of open ranges per lane. Each delays compaction.
   static let openMax = 4
-  /// A range that looks at no more keys takes the first lane, and any other the second.
+  /// The maximum number of keys to read for a range in the first lane. Longer ranges use the
+  /// second.
   static let shortKeysMax = 2048
-  /// Keys that one step looks at, and that one turn does.
+  /// The number of keys read in one slice of a range, and in one step of the member.
   static let keysPerSlice = 256
   static let keysPerMemberStep = 8192
-  /// A range that ends within so many steps is not kept open: a page of a list has 500 keys.
+  /// The slices that are read when a range starts, enough for a list page of 500 keys.
   static let initialSlices = 4
   static let partsPerStep = 4
 
   var lanes = [Lane(), Lane()]
-  /// The keys that ranges have looked at in this part of the turn.
+  /// The number of keys read in the current phase of the step.
   var keysRead = 0
 
-  /// The long answers whose clients take more, in the order of their turns.
+  /// The large responses whose clients are reading, in round-robin order.
   var sending = Deque<PendingResponse>()
-  /// The long answers whose clients have not taken the last parts. Looked up only.
+  /// The large responses whose clients have stopped reading. Never iterated.
   var congested: [RequestOrigin: PendingResponse] = [:]
 
   var count: Int { lanes[0].count + lanes[1].count + sending.count + congested.count }
@@ -53,7 +54,7 @@ struct OpenRanges {
 }
 
 extension StoreMember {
-  /// Answers a range at once where that is a matter of one key, else step by step.
+  /// Serves a single-key or count-only range immediately, and any other range in slices.
   mutating func serveRange(_ read: WaitingRead, _ request: RangeRequest) {
     if request.rangeEnd.isEmpty || request.countOnly {
       if case .rangeStream = read.query { return streamImmediately(read, request) }
@@ -105,7 +106,8 @@ extension StoreMember {
       OpenRanges.ActiveRange(read: read, request: request, reading: reading))
   }
 
-  /// Reads on in the open ranges, and sends on. Lanes with work share what this turn has room for.
+  /// Continues reading the open ranges and sending large responses. Busy lanes share the step's
+  /// budget.
   mutating func continueRanges() {
     let busy = ranges.lanes.indices.filter { ranges.lanes[$0].count > 0 }
     for lane in busy {
@@ -159,8 +161,8 @@ extension StoreMember {
     reply.items.append(.response(origin, bytes: start..<reply.buffer.count))
   }
 
-  /// Sends one part of each of the next few long answers. Each part has a small buffer of its own,
-  /// which the allocator uses again, where a large one would be new pages every time.
+  /// Sends one part of each of the next large responses. Each part has its own small buffer, which
+  /// the allocator can reuse, whereas a large one would need new pages every time.
   private mutating func sendParts() {
     let partBytes = configuration.limits.readBytesPerStep / OpenRanges.partsPerStep / 2
     for _ in 0..<min(OpenRanges.partsPerStep, ranges.sending.count) {
@@ -202,7 +204,7 @@ extension StoreMember {
 
   // MARK: - Interruptions
 
-  /// The client is gone.
+  /// Drops the range of a client that has disconnected.
   mutating func abandonRange(of origin: RequestOrigin) {
     _ = removeResponse(for: origin)
     for lane in ranges.lanes.indices {
@@ -221,7 +223,8 @@ extension StoreMember {
     }
   }
 
-  /// Another state takes the place of this one: what is being read begins anew there.
+  /// Requeues the open ranges before a snapshot replaces the state, so that they restart on the new
+  /// one.
   mutating func restartRanges() {
     for lane in ranges.lanes.indices {
       while let open = ranges.lanes[lane].open.popLast() {

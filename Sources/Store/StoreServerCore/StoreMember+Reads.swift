@@ -5,12 +5,12 @@ import Protobuf
 import Raft
 
 extension StoreMember {
-  /// Asks for a quorum's word on the reads that gathered, all of which came before.
+  /// Starts read index rounds for the waiting linearizable reads.
   mutating func startReadRounds() {
     while raft.leader != nil, let context = reads.startRound() { stepRaft(.read(context)) }
   }
 
-  /// Answers the reads that the applied state can answer, as many as one turn has room for.
+  /// Serves the reads that are ready at the applied index, up to the limit for one step.
   mutating func serveReads() {
     let start = reply.buffer.count
     ranges.keysRead = 0
@@ -95,8 +95,8 @@ extension StoreMember {
     }
   }
 
-  /// The cluster time now, as far as this member can tell: the leader's own, else the last applied
-  /// and what has passed since.
+  /// An estimate of the current cluster time: the last applied time, plus the time since then if
+  /// there is a leader.
   private var estimatedMilliseconds: UInt64 {
     let base = keySpace.clusterMilliseconds
     guard raft.leader != nil else { return base }
@@ -129,7 +129,7 @@ extension StoreMember {
 }
 
 extension DowngradeRequest {
-  /// Why the request fails. No downgrade is ever possible, so none is ever in progress.
+  /// The error for this request. Downgrades are not supported, so none is ever in progress.
   fileprivate var errorStatus: EtcdStatus {
     if action == .cancel { return .noDowngradeInProgress }
     let parts = version.split(byte: ".", omittingEmptySubsequences: false)

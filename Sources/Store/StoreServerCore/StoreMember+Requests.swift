@@ -10,7 +10,7 @@ extension StoreMember {
     case .request(let origin, let method, let identity, let body):
       handleRequest(origin, method, identity, body)
     case .halfClosed(let origin, let method):
-      // A watch goes on, as etcd's: its client has said all it wants to see.
+      // As in etcd, a watch continues after the client has sent its last request.
       if method == .leaseKeepAlive { halfCloseKeepAlive(origin) }
     case .closed(let origin):
       streams.keepAlives[origin] = nil
@@ -31,11 +31,11 @@ extension StoreMember {
     }
   }
 
-  /// Checks a request and queues it, or refuses it.
+  /// Validates a request and queues it, or rejects it.
   private mutating func handleRequest(
     _ origin: RequestOrigin, _ method: Method, _ identity: ClientIdentity?, _ body: Bytes
   ) {
-    // The largest put that etcd has taken comes with its revisions now.
+    // An import must fit etcd's largest put plus its revisions.
     let allowance = method == .importApply ? 1 << 10 : 0
     guard body.count <= configuration.limits.requestBytesMax + allowance,
       body.count <= MemberLimits.legacyRequestBytesCeiling + allowance || peersAcceptLargeFrames
@@ -43,7 +43,7 @@ extension StoreMember {
       reject(origin, method, .requestTooLarge)
       return
     }
-    // Without its certificate roles the store would let everybody in.
+    // Until the certificate roles are applied, the store would allow every request.
     guard !lacksCertificateRoles, !awaitsInitialHashCheck || method == .status else {
       reject(origin, method, .noLeader)
       return
@@ -176,7 +176,7 @@ extension StoreMember {
     propose(.leaseRenew, body, identity, for: .keepAlive(origin))
   }
 
-  /// A renewal was applied: its answer stands in the reply's buffer.
+  /// Sends the response to an applied renewal. `bytes` is its range in the reply buffer.
   mutating func respondToKeepAlive(_ origin: RequestOrigin, _ bytes: Range<Int>) {
     guard var stream = streams.keepAlives[origin] else { return }
     reply.items.append(.message(origin, bytes: bytes))
@@ -193,7 +193,7 @@ extension StoreMember {
     reply.items.append(.end(origin, status))
   }
 
-  /// The stream ends once its renewals are answered. One that never had a message has no entry.
+  /// Ends the stream once all its renewals have responses. A stream without messages has no entry.
   private mutating func halfCloseKeepAlive(_ origin: RequestOrigin) {
     guard streams.keepAlives[origin]?.pending ?? 0 > 0 else { return endKeepAlive(origin, .ok) }
     streams.keepAlives[origin]?.isHalfClosed = true

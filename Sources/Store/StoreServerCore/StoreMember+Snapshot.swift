@@ -3,37 +3,37 @@ public import KVStore
 import Raft
 import WAL
 
-/// A piece of one file of a snapshot, as a peer sent it.
+/// A chunk of one file of a snapshot, received from a peer.
 struct SnapshotChunk {
   let snapshot: LogIndex
-  /// Empty: the manifest.
+  /// The file name, or empty for the manifest.
   let file: Bytes
   let offset: UInt64
   let total: UInt64
   let bytes: Bytes
 }
 
-/// A snapshot on its way here. The receiver pulls: it asks for the manifest, then for the segments
-/// that it lacks, a few chunks at a time. What arrived whole is kept when the transfer begins anew.
+/// The state of an incoming snapshot. The receiver fetches the manifest, and then the segments that
+/// it lacks, a few chunks at a time. Complete segments are kept if the transfer restarts.
 struct SnapshotTransfer {
   struct Receiving {
     let offered: SnapshotMetadata
     let source: NodeID
-    /// nil until the manifest is here.
+    /// The manifest, or nil until it has been received.
     var manifest: CheckpointManifest?
-    /// Segments to fetch, the first one now.
+    /// The segments to fetch. The first one is being fetched.
     var missing = Deque<SegmentID>()
-    /// The file on its way: the manifest, or the first of `missing`.
+    /// The received part of the current file: the manifest, or the first of `missing`.
     var buffer = ByteBuffer()
-    /// Chunks that the last request still brings.
+    /// The number of chunks that are still expected for the last request.
     var expectedChunks = 0
     /// Ticks since the last chunk.
     var idleTicks = 0
-    /// The manifest was handed to the disk.
+    /// Whether the manifest has been submitted to the disk.
     var isInstalling = false
   }
 
-  /// The longest manifest that is taken from a peer: the state beside the segments, and their list.
+  /// The maximum size of a peer's manifest, which lists the segments and holds all other state.
   static let manifestBytesMax: UInt64 = 1 << 30
 
   /// The transfer pauses while this many segments wait for the disk, which bounds its memory.
@@ -54,12 +54,13 @@ struct SnapshotTransfer {
 extension StoreMember {
   // MARK: - Sending
 
-  /// The peer pulls what it needs; Raft offers again until it has.
+  /// Only reports the offer. The peer fetches the data, and Raft repeats the offer until it is
+  /// installed.
   mutating func reportSnapshotOffer(_ metadata: SnapshotMetadata, to peer: NodeID) {
     effects.append(.report(.snapshotOffered(to: peer, metadata.last.index)))
   }
 
-  /// Answers a request for bytes of the newest checkpoint with some chunks.
+  /// Responds to a fetch request with some chunks of the latest checkpoint.
   mutating func serveFetch(snapshot: LogIndex, file: Bytes, offset: UInt64, to peer: NodeID) {
     checkpoint.servingTicks = 2 * configuration.electionTicks
     let stored = checkpoint.stored
@@ -67,7 +68,7 @@ extension StoreMember {
     var content: Bytes?
     if file.isEmpty {
       content = stored.manifest
-      // A peer that repairs its checkpoint asks for a newer one if this one is too old.
+      // A peer that is repairing its checkpoint requests a newer one if this one is too old.
       if snapshot > index, applied.index > index { checkpoint.isRequested = true }
     } else if snapshot == index {
       content = servedSegment(file)
@@ -81,8 +82,8 @@ extension StoreMember {
     }
   }
 
-  /// The bytes of a segment of the newest checkpoint; nil where it names none so, or where a
-  /// compaction has rewritten it: then a newer checkpoint is made.
+  /// Returns a segment of the latest checkpoint, or nil if it has no such file. If a compaction has
+  /// rewritten the segment, returns nil and requests a new checkpoint.
   private mutating func servedSegment(_ file: Bytes) -> Bytes? {
     if let served = checkpoint.servedSegment, Bytes(served.id.fileName) == file {
       return served.bytes
@@ -106,7 +107,7 @@ extension StoreMember {
     fetchNextChunks()
   }
 
-  /// Asks for what comes next of the file on its way.
+  /// Requests the next chunks of the current file.
   private mutating func fetchNextChunks() {
     guard var receiving = snapshots.receiving, !receiving.isInstalling,
       snapshots.writing.count < SnapshotTransfer.writingMax
@@ -138,7 +139,7 @@ extension StoreMember {
     guard UInt64(chunk.bytes.count) <= chunk.total - min(chunk.offset, chunk.total),
       !chunk.bytes.isEmpty
     else { return }
-    // Without another reference, the buffer is not copied for each chunk.
+    // Drop the other reference, so that the buffer is not copied for each chunk.
     snapshots.receiving = nil
     if chunk.offset == 0 {
       receiving.buffer = ByteBuffer(capacity: Int(min(chunk.total, 32 << 20)))
@@ -161,13 +162,13 @@ extension StoreMember {
     let bytes = receiving.buffer.take()
     if receiving.manifest == nil {
       guard let (manifest, segments) = Self.decodeManifest(bytes) else {
-        // Bytes that the peer's transport vouched for are not a manifest: another version's.
+        // The transport has verified the checksum, so the manifest must be from another version.
         rejectSnapshot()
         return
       }
       receiving.manifest = manifest
       for segment in segments where snapshots.collected[segment] == nil {
-        // Kept here, because a compaction may rewrite the current state's segment meanwhile.
+        // Retain the segment now, because a compaction may rewrite it during the transfer.
         snapshots.collected[segment] = localSegment(segment)
         if snapshots.collected[segment] == nil { receiving.missing.append(segment) }
       }
@@ -205,14 +206,14 @@ extension StoreMember {
     if snapshots.collected[id] != nil { snapshots.collected[id] = .mapped(file) }
   }
 
-  /// Writes the manifest, once all files and the checkpoint under way are written.
+  /// Writes the manifest, once all segment files and any checkpoint in progress are written.
   private mutating func installSnapshot() {
     guard var receiving = snapshots.receiving, var manifest = receiving.manifest,
       receiving.missing.isEmpty, snapshots.writing.isEmpty, checkpoint.inProgress == nil,
       !receiving.isInstalling
     else { return }
     guard manifest.snapshot.last.index > applied.index else {
-      // The log brought it here meanwhile.
+      // The member has caught up from the log in the meantime.
       rejectSnapshot()
       return
     }
@@ -224,7 +225,7 @@ extension StoreMember {
 
   mutating func snapshotSegmentWritten() {
     let wasPaused = snapshots.writing.count == SnapshotTransfer.writingMax
-    // Encrypted files cannot be read in place.
+    // Encrypted files cannot be memory-mapped.
     if let id = snapshots.writing.popFirst(), configuration.encryption.current == nil {
       effects.append(.report(.segmentReceived(id, CheckpointManifest.file(id))))
     }
@@ -236,7 +237,7 @@ extension StoreMember {
     installSnapshot()
   }
 
-  /// The manifest is durable: the state is the snapshot's from here on.
+  /// Replaces the state with the snapshot, now that its manifest is durable.
   mutating func snapshotManifestWritten() {
     guard let manifest = snapshots.receiving?.manifest else {
       preconditionFailure("installed without a manifest")
@@ -259,14 +260,14 @@ extension StoreMember {
     }
     snapshots = SnapshotTransfer()
     if snapshot.last.index <= applied.index {
-      // The log brought it here meanwhile: it is a checkpoint like any other.
+      // The member has caught up from the log, so treat the snapshot as an ordinary checkpoint.
       adoptCheckpoint(stored)
       stepRaft(.snapshotRejected)
       stepRaft(.compacted(through: snapshot.last.index))
       return
     }
     restartRanges()
-    // Watches go on in the new state, without a gap or not at all.
+    // Watches continue in the new state without a gap, or are cancelled.
     swap(&installed, &keySpace)
     hashCheck.invalidate(before: snapshot.last.index)
     keySpace.adoptWatches(of: &installed)
@@ -283,7 +284,7 @@ extension StoreMember {
     effects.append(.report(.snapshotInstalled(snapshot.last.index)))
   }
 
-  /// Builds the state that a manifest names from the collected segments.
+  /// Builds the key space of a manifest from the collected segments.
   private mutating func restore(_ manifest: CheckpointManifest) throws(KVFormatError) -> KeySpace {
     var restoration = try KeySpaceRestorer(
       manifest: manifest.state, configuration: configuration.keySpace)
@@ -309,7 +310,7 @@ extension StoreMember {
     guard let receiving = snapshots.receiving, receiving.source == peer,
       !receiving.isInstalling
     else { return }
-    // A newer one is there: from its manifest on, with what arrived already.
+    // Restart with the newer snapshot's manifest, and keep the segments already received.
     snapshots.receiving = SnapshotTransfer.Receiving(
       offered: receiving.offered, source: receiving.source)
     fetchNextChunks()
@@ -319,7 +320,7 @@ extension StoreMember {
     if snapshots.receiving?.source == peer { fetchNextChunks() }
   }
 
-  /// Asks again where chunks were lost, and gives up where nobody answers.
+  /// Repeats the request if chunks were lost, and gives up if the source does not respond.
   mutating func tickSnapshot() {
     checkpoint.servingTicks = max(0, checkpoint.servingTicks - 1)
     guard var receiving = snapshots.receiving, !receiving.isInstalling else { return }

@@ -12,7 +12,8 @@ extension StoreMember {
     if stalls.stall != before {
       effects.append(.report(.stallChanged(stalls.stall)))
     } else if stalls.stall == .ownDisk, raft.role == .leader {
-      // One tick after new requests are refused, so that pending writes still get a response.
+      // Wait one tick after new requests are first rejected, so that pending writes still get a
+      // response.
       transferLeadership()
     }
   }

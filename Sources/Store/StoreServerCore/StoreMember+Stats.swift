@@ -14,7 +14,7 @@ extension StoreMember {
   /// The number of commands that this process has applied.
   public var appliedCommandCount: UInt64 { counters.proposalsApplied }
 
-  /// The number of range requests that this process has answered.
+  /// The number of range requests that this process has served.
   public var servedRangeCount: UInt64 { counters.rangesServed }
 
   public var hasLeader: Bool { raft.leader != nil }

@@ -33,7 +33,7 @@ extension StoreMember {
     keySpace.closeWatchStream(stream)
   }
 
-  /// Ends a watch stream with a status; what it has asked for and not got yet is forgotten.
+  /// Ends a watch stream with a status, and drops its pending requests.
   mutating func endWatches(_ origin: RequestOrigin, _ status: EtcdStatus) {
     catchUp.watches.removeAll { $0.origin == origin }
     closeWatches(origin)
@@ -45,7 +45,7 @@ extension StoreMember {
     keySpace.setCongested(stream: stream, isCongested)
   }
 
-  /// Tells watchers what happened, as much as one turn has room for.
+  /// Sends events to watchers, up to the limit for one step.
   mutating func pumpWatches() {
     guard keySpace.watchStreamCount > 0 else {
       isWatchBacklogged = false
@@ -60,7 +60,7 @@ extension StoreMember {
     }
   }
 
-  /// Lets the key space write responses behind the reply's other messages, without a copy.
+  /// Lets the key space append watch responses directly to the reply buffer, without a copy.
   private mutating func writeWatches(
     _ body: (inout StoreMember, inout WatchOutput) -> Void
   ) {

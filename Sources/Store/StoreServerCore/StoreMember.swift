@@ -4,21 +4,21 @@ import KVStore
 import Raft
 public import WAL
 
-/// One member of the store without its sockets: Raft, the write-ahead log and the key space behind
-/// one list of events and one list of effects.
+/// One member of the store as a state machine without I/O. It combines Raft, the write-ahead log
+/// and the key space, and turns events into effects.
 ///
 /// ```
-///   requests --> gathered writes --propose--> Raft --store--> log --.disk--> durable
+///   requests --> queued writes ----propose--> Raft -persist-> log --.disk--> durable
 ///      |               (follower: forward)      |                              |
 ///      |                                        +---- append to peers          |
 ///      +--> reads --read index--> confirmed     +---- committed <--------------+
 ///                                   |                     |
-///                                   +---> key space <-- apply --> answers, watches
+///                                   +---> key space <-- apply --> responses, watches
 /// ```
 ///
-/// A turn is one `step`: it takes what happened, then applies what is committed, proposes what
-/// gathered, answers what can be answered, and hands out at most one write to the log.
-/// Deterministic: equal steps give equal effects.
+/// Each `step` handles its events, applies committed entries, proposes queued writes, serves the
+/// reads that are ready, and emits at most one write to the log. It is deterministic: the same
+/// steps produce the same effects.
 public struct StoreMember: ~Copyable, Core {
   public let configuration: MemberConfiguration
   /// The position at which recovery discarded an incomplete last batch of the log.
@@ -28,36 +28,36 @@ public struct StoreMember: ~Copyable, Core {
   var keySpace: KeySpace
   /// The last entry that the key space has applied.
   var applied: EntryID
-  /// When the last batch was applied: what has passed since is not in the cluster's time yet.
+  /// When the last batch was applied. The cluster time does not include the time since then.
   var appliedAt: Instant
   var now: Moment
-  /// A request that is taken in this turn times out then.
+  /// The deadline of requests that arrive in the current step.
   private(set) var requestDeadline = Instant(nanoseconds: 0)
   var isStopped = false
-  /// A tick has come in this turn.
+  /// Whether the current step has had a tick, so that timeouts must be checked.
   private var isExpiryDue = false
 
   var pendingWrites: PendingWrites
   var proposalQueue = ProposalQueue()
   var heldWrites: [HeldWrite] = []
   var forwards: ForwardTracker
-  /// The term that others' gathered writes are meant for.
+  /// The term for which the queued writes of other members were forwarded.
   var forwardedTerm = Term.zero
   var reads = ReadQueue()
   var ranges = OpenRanges()
   var backups: [OpenBackup] = []
-  /// These clients wait for the end of a defragmentation.
+  /// The clients that wait for a defragmentation to finish.
   var defragmenting: [RequestOrigin] = []
   var hashes = Deque<OpenHash>()
   var hashCheck = HashCheck()
   var damagedPeers: [NodeID] = []
-  /// Set while this member leads and may propose.
+  /// The cluster clock, which is set while this member is the leader and may propose.
   var clusterClock: ClusterClock?
   var leaseClock = LeaseClock()
   var stalls: StallDetector
   var nodeQuotas = NodeQuotas()
   var streams = ClientStreams()
-  /// Looked up only: the order reaches no effect.
+  /// The open Lock and Election calls. Never iterated, to keep effects deterministic.
   var lockCalls: [RequestOrigin: LockCall] = [:]
   var membership: MembershipState
   var bootstrapCheck: BootstrapCheck
@@ -65,30 +65,31 @@ public struct StoreMember: ~Copyable, Core {
   var earlyCampaign: EarlyCampaign?
 
   var raftFrames = RaftFrames()
-  /// Messages that wait for the log to be durable up to a store effect.
+  /// The Raft messages that wait for a persist request to become durable.
   var heldMessages = Deque<HeldMessage>()
   var lastPersistRequested = PersistSequence.zero
   var lastPersistCompleted = PersistSequence.zero
   var diskQueue = DiskQueue()
   var checkpoint: CheckpointState
   var snapshots = SnapshotTransfer()
-  /// Names leases whose identifier the client left to the server.
+  /// Generates IDs, such as those of leases for which the client specified none.
   var random: PRNG
 
   var effects: [MemberEffect] = []
   var reply = ReplyBatch()
   var counters = MemberCounters()
-  /// Watchers have more to hear than the last turn had room for.
+  /// Whether watchers have more events than the last step could send.
   var isWatchBacklogged = false
-  /// A read or write was queued after this turn had dispatched its requests.
+  /// Whether a read or write was queued after this step had dispatched its requests.
   private var hasLateRequests = false
   var systemProposals = SystemProposals()
   var catchUp: CatchUp
-  /// What the shell was last told to mark.
+  /// The entry of the last `AppliedMark` that was emitted.
   var lastMarked = EntryID.zero
   var autoCompaction: AutoCompaction
 
-  /// Raft tolerates lost messages, and a disk that hangs must not fill the memory.
+  /// Further messages are dropped. Raft tolerates that, and a hung disk must not exhaust the
+  /// memory.
   private static let heldMessagesMax = 100_000
 
   struct HeldMessage {
@@ -99,7 +100,7 @@ public struct StoreMember: ~Copyable, Core {
 
   // MARK: - Events
 
-  /// After a `.stop` nothing follows.
+  /// Handles the events and appends the resulting effects. Does nothing after a `.stop` effect.
   public mutating func step(
     _ events: [MemberEvent], at moment: Moment, into effects: inout [MemberEffect]
   ) {
@@ -132,7 +133,7 @@ public struct StoreMember: ~Copyable, Core {
     case .disconnected(let peer):
       membership.liveness.disconnected(peer)
       stepRaft(.disconnected(peer))
-      // Behind what an election has to write, which is more urgent.
+      // Save the watermarks at the next tick, after the more urgent writes of an election.
       rollbackDetector.nextWrite = now.instant
     case .removed: membership.isRemoved = true
     case .memberListReceived(let memberList): adoptMemberList(from: memberList)
@@ -149,7 +150,8 @@ public struct StoreMember: ~Copyable, Core {
     }
   }
 
-  /// Work was put off so that a turn stays short: step `.resume` after what else is due.
+  /// Whether work was deferred to keep the step short. If so, deliver `.resume` after other pending
+  /// events.
   public var hasBacklog: Bool {
     !isStopped
       && (applied.index < raft.commitIndex || keySpace.isApplying
@@ -158,8 +160,8 @@ public struct StoreMember: ~Copyable, Core {
         || !hashCheck.computations.isEmpty || hasLateRequests)
   }
 
-  /// Says how far this member is, before any answer that shows it. Until it has caught up, the last
-  /// process' mark stays: it tells more.
+  /// Emits the applied mark, before any response that exposes that state. Until the member has
+  /// caught up, the previous process's mark is kept because it may be further.
   private mutating func emitAppliedMark() {
     guard applied != lastMarked, catchUp.isComplete else { return }
     lastMarked = applied
@@ -174,7 +176,7 @@ public struct StoreMember: ~Copyable, Core {
 
   private mutating func tick() {
     membership.liveness.update(raft.progress, at: now.instant)
-    // Learners catch up, and peers come back, without an event of their own.
+    // No event signals that a learner has caught up or a peer is back, so check at every tick.
     if membership.memberList.version > 0 { membership.isChanged = true }
     stepRaft(.tick)
     campaignEarly()
@@ -191,14 +193,15 @@ public struct StoreMember: ~Copyable, Core {
     tickRollbackDetector()
   }
 
-  /// What every turn ends with. Order: replication leaves before the local disk is asked, and
-  /// answers leave last.
+  /// Does the work at the end of every step. Replication is emitted before the local disk write,
+  /// and responses last.
   private mutating func finishStep() {
     if !isStopped { continueHashCheck() }
     guard !isStopped else { return }
     applyCommitted()
     guard !isStopped, keySpace.damagedSegment == nil else { return }
-    // Behind it: what came in the same turn as the time's end is answered by what it did.
+    // Expire after applying, so that a write that commits in the step of its deadline gets its
+    // result.
     if isExpiryDue { expireRequests() }
     isExpiryDue = false
     if !keySpace.isApplying { advanceCatchUp() }
@@ -207,7 +210,7 @@ public struct StoreMember: ~Copyable, Core {
     dispatchWrites()
     startReadRounds()
     flushLog()
-    // In the middle of a long deletion only Raft goes on, so that a leader keeps its office.
+    // During a long deletion only Raft continues, so that a leader stays the leader.
     let queued = (pendingWrites.nextNumber, reads.addedCount)
     if !keySpace.isApplying { serveKeySpace() }
     hasLateRequests = queued != (pendingWrites.nextNumber, reads.addedCount)
@@ -219,7 +222,7 @@ public struct StoreMember: ~Copyable, Core {
     if membership.isRemoved { stop(.removed) }
   }
 
-  /// Does one turn's share of all that looks at the key space.
+  /// Does one step's share of all work that reads the key space.
   private mutating func serveKeySpace() {
     serveReads()
     continueHashes()
@@ -231,7 +234,7 @@ public struct StoreMember: ~Copyable, Core {
 
   // MARK: - Raft
 
-  /// Steps Raft and carries out what it asks for.
+  /// Passes an event to Raft and performs the resulting effects.
   mutating func stepRaft(_ event: RaftEvent) {
     var raftEffects: [RaftEffect] = []
     raft.step(event, into: &raftEffects)
@@ -258,7 +261,7 @@ public struct StoreMember: ~Copyable, Core {
             HeldMessage(sequence: lastPersistRequested, peer: message.to, frame: frame))
         }
       case .committed:
-        // Applied at the end of the turn, in slices.
+        // Committed entries are applied at the end of the step, in slices.
         break
       case .roleChanged(let change):
         handleRoleChange(change)
@@ -291,7 +294,7 @@ public struct StoreMember: ~Copyable, Core {
     }
     clusterClock = nil
     if configuration.wal.plantedBug.is(.writeProposedAgain) { requeueLost(before: change.term) }
-    // What others forwarded was meant for one term of office.
+    // Forwarded writes are valid only for the term in which they were sent.
     rejectForwardedWrites()
   }
 
@@ -316,7 +319,7 @@ public struct StoreMember: ~Copyable, Core {
         sendBootstrapCheck(to: peer)
         return
       }
-      // A leader's heartbeat names no more than what this member has told it to be durable.
+      // A heartbeat's commit index never exceeds what this member has acknowledged as durable.
       if case .heartbeat(let acknowledged, _) = message.body, acknowledged > raft.lastIndex,
         message.term >= raft.term
       {
@@ -357,16 +360,16 @@ public struct StoreMember: ~Copyable, Core {
     }
   }
 
-  /// No entry may be longer than what the log can hold: such a peer is set up otherwise.
+  /// Whether all entries fit in a log segment. If not, the peer has different limits.
   private func fitsLog(_ message: Message) -> Bool {
     guard case .append(_, let entries, _) = message.body else { return true }
     let bytesMax = log.configuration.entryBytesMax - Encryption.overheadBytesMax
     return entries.allSatisfy { $0.payload.count <= bytesMax }
   }
 
-  // MARK: - The log
+  // MARK: - Write-ahead log
 
-  /// Hands out the next write to the log, if none is under way.
+  /// Submits the next write to the log, unless one is in progress.
   mutating func flushLog() {
     guard !log.isWriting else { return }
     do throws(WALError) {
@@ -379,7 +382,7 @@ public struct StoreMember: ~Copyable, Core {
     }
   }
 
-  /// Asks for the next piece of a spare segment, if one is needed.
+  /// Submits the next write of a spare segment, if one is needed.
   private mutating func prepareSpare() {
     if let operations = log.prepareSpare() { submit(operations, .spare) }
   }
@@ -415,7 +418,7 @@ public struct StoreMember: ~Copyable, Core {
   }
 }
 
-/// What the disk was asked for and has not answered, in order.
+/// The outstanding disk submissions, in order.
 struct DiskQueue {
   enum Purpose {
     case log
@@ -423,7 +426,7 @@ struct DiskQueue {
     case checkpoint
     case snapshotSegment
     case snapshotManifest
-    /// Segments put aside, files removed: nothing waits for it.
+    /// Cleanup, such as recycling segments or removing files, which nothing waits for.
     case housekeeping
   }
 
@@ -439,7 +442,7 @@ struct DiskQueue {
     return token
   }
 
-  /// Traps where the disk answers out of order or twice.
+  /// Completes the oldest submission. Traps if the disk completes out of order or twice.
   mutating func end(_ token: DiskToken) -> Purpose {
     guard let first = outstanding.popFirst(), first.token == token else {
       preconditionFailure("submissions complete in order")

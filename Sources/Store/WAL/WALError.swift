@@ -1,28 +1,27 @@
 public import Base
 
-/// Why a log cannot be read or written.
+/// An error in reading or writing the log.
 public enum WALError: Error, Equatable {
-  /// No segment exists where a log must be: votes and entries may be lost, so the member's old
-  /// identity must not be used again.
+  /// The log has no segment. Votes and entries may be lost, so the member's old ID must not be used
+  /// again.
   case missing(directory: FilePath)
-  /// What lies at `offset` was known to be durable once and cannot be read any more. Nothing was
-  /// changed on the disk.
+  /// The data at `offset` was durable but can no longer be read. Nothing was changed on disk.
   case corrupt(file: FilePath, offset: UInt64, Damage)
-  /// Written by a version of Keelson that this one does not know.
+  /// The file has a format version that this release does not support.
   case unknownVersion(file: FilePath, version: UInt32)
-  /// A write or sync failed before: what is durable is no longer known.
+  /// An earlier write or sync failed, so it is no longer known what is durable.
   case poisoned
   case disk(DiskError)
 
-  /// What is wrong at the place that `corrupt` names.
+  /// The kind of damage that `corrupt` reports.
   public enum Damage: Hashable, Sendable {
-    /// The file is not there.
+    /// The file does not exist.
     case missingSegment
-    /// The segment's first sector is not what was written.
+    /// The segment's first sector is corrupt.
     case segmentHeader
     /// The batch that starts there fails its checks, or the file ends before it.
     case batch
-    /// Checksums hold, but entries are missing before this batch.
+    /// The checksums match, but entries are missing before this batch.
     case gap
   }
 }

@@ -1,4 +1,4 @@
-/// A place in the log: a segment's generation and a byte offset in that segment's file.
+/// A position in the log: a segment's generation and a byte offset in its file.
 public struct WALPosition: Hashable, Comparable, Sendable, CustomStringConvertible {
   public let generation: UInt64
   public let offset: UInt64
@@ -8,7 +8,7 @@ public struct WALPosition: Hashable, Comparable, Sendable, CustomStringConvertib
     self.offset = offset
   }
 
-  /// Before everything.
+  /// The position before all others.
   public static let zero = WALPosition(generation: 0, offset: 0)
 
   public static func < (left: WALPosition, right: WALPosition) -> Bool {

@@ -1,12 +1,11 @@
 import Base
 import Raft
 
-/// One pass over the segments: finds where the log ends, whether that end is a torn tail, and what
-/// the log says.
+/// Reads all segments of a log: finds its end, detects a torn tail, and replays its records.
 struct WALReader {
   let directory: FilePath
   let durableFloor: WALPosition
-  /// Names in the folder.
+  /// The names of the files in the log directory.
   private var files: [String] = []
   private(set) var salt: UInt64 = 0
   private(set) var segments: [WriteAheadLog.Segment] = []
@@ -14,13 +13,13 @@ struct WALReader {
   private(set) var chain: UInt32 = 0
   private(set) var tornPosition: WALPosition?
   var replay: WALReplay
-  /// Segment files behind the end, and in front of a gap that needs none of them.
+  /// The segments to remove: those after the end of the log, and unneeded ones before a gap.
   private var obsoleteSegments: [UInt64] = []
-  /// Byte runs of the last segment that are not zero and lie behind the end.
+  /// The nonzero byte ranges of the last segment after the end of the log.
   private var dirtyRanges: [Range<Int>] = []
-  /// What was read says itself that everything before this was durable.
+  /// The highest position that the log itself records as durable.
   private var durable: WALPosition
-  /// What of the last segment was read and is not known to be durable.
+  /// The bytes of the last segment that were read but are not known to be durable.
   private var unconfirmedTail: (offset: Int, bytes: Bytes)?
 
   init(directory: FilePath, checkpoint: EntryID, durableFloor: WALPosition) {
@@ -40,7 +39,7 @@ struct WALReader {
     }
     let found = files.compactMap { WALSegment.number($0, suffix: ".wal") }.sorted()
     guard !found.isEmpty else { throw .missing(directory: directory) }
-    // The newest run without a gap; what is before it must not be needed.
+    // Find the latest consecutive generations. Segments before a gap must not be needed.
     var first = found.count - 1
     while first > 0, found[first - 1] + 1 == found[first] { first -= 1 }
     obsoleteSegments = Array(found[..<first])
@@ -66,7 +65,7 @@ struct WALReader {
     try endLog(bytes, later: [], disk)
   }
 
-  /// The segment's bytes: fewer than its size where the file was cut.
+  /// Returns the segment's bytes, which are fewer than its size if the file was truncated.
   private func load(_ generation: UInt64, _ disk: any Disk) throws(WALError) -> Bytes {
     do throws(DiskError) {
       let size = try disk.size(file(generation))
@@ -108,12 +107,12 @@ struct WALReader {
       generation: header.generation, offset: UInt64(WALSegment.sectorBytes))
   }
 
-  /// Goes on in the next segment if the log does; false where it ends before.
+  /// Continues in the next segment. Returns false if the log ends before it.
   private mutating func continueInSegment(_ generation: UInt64, _ bytes: Bytes) throws(WALError)
     -> Bool
   {
     guard let header = try header(generation, bytes), header.salt == salt else { return false }
-    // Damage in this segment, unless the next one's header is what was damaged.
+    // Either this segment is damaged, or the next one's header is.
     guard header.durable <= end else { return false }
     guard header.durable == end, header.chain == chain else {
       throw .corrupt(file: file(generation), offset: 0, .segmentHeader)
@@ -122,7 +121,7 @@ struct WALReader {
     return true
   }
 
-  /// Takes every batch of the current segment up to the first that fails its checks.
+  /// Replays the batches of the current segment, up to the first invalid one.
   private mutating func scan(_ bytes: Bytes) throws(WALError) {
     while let batch = batch(in: bytes) {
       for record in batch.records {
@@ -150,7 +149,7 @@ struct WALReader {
     }
   }
 
-  /// The whole and valid batch at `end`; nil where there is none.
+  /// Returns the batch at `end`, or nil if it is not complete and valid.
   private func batch(in bytes: Bytes) -> Batch? {
     let offset = Int(end.offset)
     guard
@@ -177,24 +176,23 @@ struct WALReader {
 
   private struct Batch {
     let records: [WALRecord]
-    /// With the padding up to the next sector.
+    /// The size, including the padding up to the next sector.
     let bytes: Int
     /// The last record's checksum.
     let chain: UInt32
-    /// Everything before this was durable when the batch was written.
+    /// The durable end of the log when the batch was written.
     let durable: WALPosition
   }
 
   // MARK: - The end of the log
 
-  /// Ends the log at `end`, unless something says that more of it was durable.
+  /// Ends the log at `end`. Throws if there is evidence that a later position was durable.
   private mutating func endLog(
     _ bytes: Bytes, later: [UInt64], _ disk: any Disk
   ) throws(WALError) {
     var evidence = DurabilityEvidence(durable: durableFloor)
     evidence.scan(at: bytes, from: Int(end.offset), generation: end.generation, salt: salt)
-    // Nothing of this segment is left behind the end: then the next one's header is what is
-    // damaged.
+    // If this segment has no data after the end, it is the next segment's header that is damaged.
     var isNextHeaderDamaged = false
     for generation in later {
       let bytes = try load(generation, disk)
@@ -225,7 +223,7 @@ struct WALReader {
     unconfirmedTail = (start, padding.isEmpty ? present : Bytes(present.array + padding))
   }
 
-  /// What the remains behind the end say about what was durable once.
+  /// The durable position that the headers after the end of the log record.
   private struct DurabilityEvidence {
     var durable: WALPosition
     var isTorn = false
@@ -268,12 +266,13 @@ struct WALReader {
 
   mutating func trustTail() { unconfirmedTail = nil }
 
-  /// Makes what was read durable, blots out what lies behind the end, and removes what must not be
-  /// met again: a spare may hold batches of the very generation that comes next.
+  /// Returns the operations that make the recovered log durable, zero the bytes after its end, and
+  /// remove obsolete files. Spares are removed too, because one may hold batches of the next
+  /// generation.
   ///
-  /// The process before may have ended between a write and its sync, or because its sync failed.
-  /// After a failed one, file systems keep the pages and hold them for written (ext4, XFS): the
-  /// next sync would write nothing, and succeed. So the bytes in doubt are written anew.
+  /// The previous process may have stopped between a write and its sync, or because the sync
+  /// failed. After a failed sync, ext4 and XFS keep the pages but mark them clean, so the next sync
+  /// would succeed without writing. The unconfirmed bytes are therefore written again.
   func repairOperations() -> [DiskOperation] {
     let last = file(end.generation)
     var operations: [DiskOperation] = []
@@ -293,15 +292,15 @@ struct WALReader {
   }
 }
 
-/// What the log says, record by record.
+/// Rebuilds the hard state and the entries from the log's records.
 struct WALReplay {
   let checkpoint: EntryID
   private(set) var hardState = HardState()
-  /// The last entry, or the one that the log follows.
+  /// The last entry, or the entry that precedes the log if it is empty.
   private(set) var last = EntryID.zero
-  /// Entries behind the checkpoint.
+  /// The entries after the checkpoint.
   private var entries: [Entry] = []
-  /// The term of the log's own entry at the checkpoint's index, where it has one.
+  /// The term of the log's entry at the checkpoint's index, if it has one.
   private var termAtCheckpoint: Term?
 
   init(checkpoint: EntryID) {
@@ -322,7 +321,7 @@ struct WALReplay {
     }
   }
 
-  /// False where entries are missing before this record.
+  /// Applies a record. Returns false if entries are missing before it.
   mutating func apply(_ record: WALRecord) -> Bool {
     switch record {
     case .hardState(let state):
@@ -337,7 +336,8 @@ struct WALReplay {
       }
       setLast(at: entry.id)
     case .reset(let id):
-      // The snapshot was durable before this record: an older checkpoint lacks what it held.
+      // The snapshot was durable before this record was written, so an older checkpoint is missing
+      // data.
       guard id.index <= checkpoint.index else { return false }
       entries.removeAll()
       setLast(at: id)
@@ -345,11 +345,11 @@ struct WALReplay {
     return true
   }
 
-  /// The log does not lead to the checkpoint: a snapshot was installed, and the crash came before
-  /// the record that says so.
+  /// Whether the log does not match the checkpoint, because a crash came between installing a
+  /// snapshot and writing the reset record.
   var needsReset: Bool { termAtCheckpoint != checkpoint.term || last.index < checkpoint.index }
 
-  /// Entries behind the checkpoint that follow it.
+  /// Returns the entries that follow the checkpoint.
   mutating func finish() -> [Entry] {
     needsReset ? [] : entries
   }

@@ -1,16 +1,16 @@
 import Base
 public import Raft
 
-/// One record of a batch: what a node must find again after a crash.
+/// One record of a batch in the write-ahead log.
 ///
-/// On disk, little-endian: CRC-32C u32 (of all that follows, continuing from the record before),
+/// The format is little-endian: CRC-32C u32 (of the rest, chained from the previous record),
 /// payload length u32, segment generation u64, log index u64, term u64, kind u8, entry kind u8, two
-/// zero bytes, payload. A hard state's index is that of the last entry before it, its payload the
-/// vote (u64, 0 for none).
+/// zero bytes, payload. A hard state has the index of the last entry before it, and the vote as its
+/// payload (u64, 0 for none).
 public enum WALRecord: Hashable, Sendable {
   case hardState(HardState)
   case entry(Entry)
-  /// The log starts anew behind this entry: a snapshot took the place of what was before.
+  /// A snapshot replaced the log, which restarts after this entry.
   case reset(EntryID)
 
   static let headerBytes = 36
@@ -21,7 +21,7 @@ public enum WALRecord: Hashable, Sendable {
     case reset = 3
   }
 
-  /// Bytes on disk.
+  /// The size on disk, in bytes.
   var size: Int {
     switch self {
     case .hardState: Self.headerBytes + 8
@@ -30,13 +30,13 @@ public enum WALRecord: Hashable, Sendable {
     }
   }
 
-  /// Long enough to be written from where it lies.
+  /// Whether the payload is large enough to be written without a copy.
   var isShared: Bool {
     if case .entry(let entry) = self { return entry.payload.count >= Limits.sharedBytesMin }
     return false
   }
 
-  /// What stands behind the record's header.
+  /// The bytes that follow the record's header.
   var payload: Bytes {
     switch self {
     case .hardState(let state):
@@ -48,8 +48,8 @@ public enum WALRecord: Hashable, Sendable {
     }
   }
 
-  /// Appends the header of the record, which follows the entry `last`; its `payload` comes next.
-  /// Returns the record's checksum, with which the next one continues.
+  /// Appends the header of this record, which follows the entry `last`. The caller writes `payload`
+  /// next. Returns the record's checksum, which the next record chains from.
   func encodeHeader(
     of payload: Bytes, into buffer: inout ByteBuffer, generation: UInt64, last: LogIndex,
     chain: UInt32
@@ -83,8 +83,8 @@ public enum WALRecord: Hashable, Sendable {
     buffer.write(littleEndian: UInt16(0))
   }
 
-  /// Reads the record at the reader's place; nil where the bytes are not one of this generation
-  /// that continues the chain.
+  /// Decodes the record at the reader's position. Returns nil unless it has this generation and
+  /// continues the checksum chain.
   static func decode(
     from reader: inout ByteReader, generation: UInt64, chain: UInt32
   ) -> (record: WALRecord, chain: UInt32)? {

@@ -1,22 +1,22 @@
 public import Base
 public import Raft
 
-/// What recovery found, and the log to go on with.
+/// The result of recovery: the log's contents, and the log itself, ready for appending.
 public struct WALRecovery: Sendable {
   public let log: WriteAheadLog
   public let hardState: HardState
-  /// Entries behind the checkpoint, without a gap, all durable.
+  /// The consecutive, durable entries after the checkpoint.
   public let entries: [Entry]
-  /// Where a torn tail was cut off; nil where the log ended cleanly.
+  /// The position at which a torn tail was truncated, or nil if the log ended cleanly.
   public let tornPosition: WALPosition?
 }
 
 extension WriteAheadLog {
-  /// Reads the log behind `checkpoint` and makes it ready for appending. Blocks.
+  /// Reads the log after `checkpoint` and prepares it for appending. Blocks.
   ///
-  /// `durableFloor`: where the log was durable when the checkpoint was written. Damage below it, or below
-  /// what any later part of the log names as durable, is thrown as `WALError.corrupt` and left as
-  /// it is; damage above is a torn tail and is overwritten with zeros.
+  /// `durableFloor` is the durable end of the log when the checkpoint was written. Damage before
+  /// it, or before any position that the log records as durable, is thrown as `WALError.corrupt`
+  /// and left unchanged. Later damage is a torn tail and is overwritten with zeros.
   public static func recover(
     _ configuration: Configuration, from disk: any Disk, checkpoint: EntryID,
     durableFloor: WALPosition = .zero

@@ -1,24 +1,24 @@
 import Base
 import Raft
 
-/// The names and the fixed parts of segment files.
+/// The file names and layout of log segments.
 ///
-/// A segment is a file of fixed size. Its first sector is the segment header; batches follow, each
-/// starting on a sector. A batch is written in one go and synced once: a header, records, zeros up
-/// to the next sector. No two batches share a sector, so a torn write cannot hurt what was durable
-/// before it. Sectors are 512 bytes, the least that a disk writes in one piece; larger physical
-/// sectors are rewritten with the same bytes in front.
+/// A segment is a file of fixed size. Its first sector is the segment header, followed by batches
+/// that each start at a sector boundary. A batch (a header, records and zero padding) is written
+/// together and synced once. No two batches share a sector, so a torn write cannot damage durable
+/// data. Sectors are 512 bytes, the smallest atomic disk write; larger physical sectors are
+/// rewritten with the same leading bytes.
 ///
-/// A segment that a checkpoint made needless is renamed and used again under a new generation,
-/// still filled with its old records. Headers and records name their generation, so those are
-/// recognised. Headers also name the log's salt, a number that no client can know: a stored value
-/// that imitates a header is not taken for one.
+/// A segment that a checkpoint has made obsolete is renamed and reused with a new generation,
+/// without erasing it. Headers and records contain their generation, so old ones are recognized.
+/// Headers also contain the log's salt, which no client can know, so a stored value cannot imitate
+/// a header.
 enum WALSegment {
   static let sectorBytes = 512
   static let version: UInt32 = 1
   static let magic: Bytes = "KEELWAL\n"
 
-  /// Lengths in bytes, rounded up to whole sectors.
+  /// Rounds a length in bytes up to a multiple of the sector size.
   static func roundedToSectors(_ bytes: Int) -> Int {
     (bytes + sectorBytes - 1) / sectorBytes * sectorBytes
   }
@@ -31,7 +31,7 @@ enum WALSegment {
     FilePath("\(directory.text)/\(digits(number)).spare")
   }
 
-  /// The number in a file's name with this suffix; nil for other names.
+  /// Returns the number in a file name with this suffix, or nil for other names.
   static func number(_ name: String, suffix: String) -> UInt64? {
     guard name.hasSuffix(suffix), name.utf8.count == 16 + suffix.utf8.count else { return nil }
     return UInt64(name.prefix(16), radix: 16)
@@ -44,17 +44,17 @@ enum WALSegment {
 }
 
 /// The first sector of a segment. Little-endian: magic, version u32, CRC-32C u32 of the rest, salt,
-/// generation, segment's bytes, end of the segment before (generation, offset), chain u32, zero
-/// u32, term, vote, last entry's index and term.
+/// generation, segment size, end of the previous segment (generation, offset), chain u32, zero u32,
+/// term, vote, last entry's index and term.
 struct WALSegmentHeader: Equatable {
   var salt: UInt64
   var generation: UInt64
   var segmentBytes: UInt64
-  /// Where the log ended before this segment: durable when this was written.
+  /// The end of the log before this segment, which was durable when this header was written.
   var durable: WALPosition
-  /// The last record's checksum before this segment.
+  /// The checksum of the last record before this segment.
   var chain: UInt32
-  /// Segments before this one may go, so each repeats what they said.
+  /// The state at the start of this segment, repeated because earlier segments may be removed.
   var hardState: HardState
   var last: EntryID
 
@@ -121,18 +121,18 @@ struct WALSegmentHeader: Equatable {
   }
 }
 
-/// The first bytes of a batch. Little-endian: magic u32, CRC-32C u32 of the rest, salt, generation,
+/// The header of a batch. Little-endian: magic u32, CRC-32C u32 of the rest, salt, generation,
 /// offset, durable position (generation, offset), body bytes u32, records u32, chain u32, zero u32.
 struct WALBatchHeader: Equatable {
   var salt: UInt64
   var generation: UInt64
-  /// Its own place in the segment: a sector that strayed is not taken for one that belongs there.
+  /// The batch's own offset in the segment, which detects a misdirected write.
   var offset: UInt64
-  /// Everything before this was durable when the batch was written.
+  /// The durable end of the log when the batch was written.
   var durable: WALPosition
   var bodyBytes: UInt32
   var records: UInt32
-  /// The last record's checksum before this batch.
+  /// The checksum of the last record before this batch.
   var chain: UInt32
 
   static let bytes = 64
@@ -155,9 +155,9 @@ struct WALBatchHeader: Equatable {
     buffer.patch(littleEndian: checksum, at: start + 4)
   }
 
-  /// The header at `offset` of a segment's bytes, or nil where there is none of this log and
-  /// generation. One whose own `offset` differs has strayed; what it says of durability holds
-  /// still.
+  /// Decodes the header at `offset`, or returns nil if there is none with this salt and generation.
+  /// A header with a different `offset` field is a misdirected write, but its durable position is
+  /// still valid.
   static func decode(
     _ segment: Bytes, at offset: Int, generation: UInt64, salt: UInt64
   ) -> WALBatchHeader? {

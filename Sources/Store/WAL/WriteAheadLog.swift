@@ -1,25 +1,26 @@
 public import Base
 public import Raft
 
-/// The write-ahead log of one member, as a value: store requests in, disk operations out.
+/// The write-ahead log of one member, without I/O: it turns persist requests into disk operations.
 ///
-/// Requests gather while a write is under way; `flush` makes of all that waits one batch, which is
-/// written in one go and synced once (group commit). At most one flush is outstanding. Each batch
-/// names the place up to which the log was durable before it, so recovery can tell a torn tail,
-/// which it truncates, from corruption, which it reports.
+/// Requests queue up while a write is in progress. `flush` combines them into one batch, which is
+/// written and synced once (group commit). At most one flush is outstanding. Each batch records the
+/// durable end of the log before it, so recovery can distinguish a torn tail, which it truncates,
+/// from corruption, which it reports.
 ///
-///     gathering --flush--> writing --completed--> gathering
-///                             \-----failed-----> poisoned
+///     idle --flush--> writing --completed--> idle
+///                        \-----failed-----> poisoned
 public struct WriteAheadLog: Sendable {
   public struct Configuration: Sendable {
     public var directory: FilePath
-    /// Length of a segment file in bytes: whole sectors. Segments that exist keep theirs.
+    /// The size of a new segment file in bytes, a multiple of the sector size. Existing segments
+    /// keep their size.
     public var segmentBytes: Int
-    /// A flush gathers records up to this many bytes, but at least one.
+    /// The maximum size of the records in one batch. A single larger record is still written.
     public var batchBytesMax: Int
-    /// Segments kept for use again; more are removed.
+    /// The maximum number of released segments that are kept for reuse.
     public var sparesMax: Int
-    /// A new spare is filled by so many bytes at a time.
+    /// The number of bytes per write when a new spare is filled.
     public var spareStepBytes: Int
     public var plantedBug: StorePlantedBug?
 
@@ -36,7 +37,7 @@ public struct WriteAheadLog: Sendable {
       self.spareStepBytes = spareStepBytes
     }
 
-    /// The longest payload that one entry of this log can have.
+    /// The maximum payload size of one entry.
     public var entryBytesMax: Int {
       segmentBytes - WALSegment.sectorBytes - WALBatchHeader.bytes - WALRecord.headerBytes
     }
@@ -46,7 +47,7 @@ public struct WriteAheadLog: Sendable {
   struct Segment: Sendable {
     let generation: UInt64
     let bytes: Int
-    /// The highest index of its entries; zero where it holds none.
+    /// The highest index of its entries, or zero if it has none.
     var lastIndex: LogIndex
     /// The end of its last durable batch, or of its header.
     var durableBytes = UInt64(WALSegment.sectorBytes)
@@ -61,13 +62,13 @@ public struct WriteAheadLog: Sendable {
 
   private enum Item: Sendable {
     case record(WALRecord)
-    /// All records of this request stand before it.
+    /// The end of this request's records.
     case end(PersistSequence)
   }
 
   private enum Phase: Sendable {
     case idle
-    /// What holds once the write is durable.
+    /// A flush is outstanding. `end` and `sequence` become durable when it completes.
     case writing(end: WALPosition, sequence: PersistSequence?)
     case poisoned
   }
@@ -75,27 +76,27 @@ public struct WriteAheadLog: Sendable {
   public let configuration: Configuration
   /// The last hard state that was flushed.
   public private(set) var hardState: HardState
-  /// The last entry that was flushed, or the one that the log follows.
+  /// The last entry that was flushed, or the entry that precedes the log if it is empty.
   public private(set) var last: EntryID
-  /// Everything before this is durable.
+  /// The durable end of the log.
   public private(set) var durable: WALPosition
   /// Bytes of the batches flushed since the log was opened, with their padding.
   public private(set) var flushedBytes: UInt64 = 0
   private var phase = Phase.idle
   private var waiting = Deque<Item>()
-  /// Where the next batch goes, if it fits.
+  /// The position of the next batch, if it fits in the current segment.
   public private(set) var end: WALPosition
   /// The file of `end`, stored so that a flush does not format its name.
   private var currentFile: FilePath
   private var chain: UInt32
   private let salt: UInt64
-  /// Oldest first; batches go to the last one.
+  /// The segments, oldest first. Batches are appended to the last one.
   private var segments: [Segment]
   private var spares: [UInt64] = []
   private var partialSpare: PartialSpare?
   private var nextSpareNumber: UInt64 = 0
 
-  /// A log that stands at `end`, as creation or recovery left it.
+  /// Creates a log that ends at `end`, after creation or recovery.
   init(
     configuration: Configuration, salt: UInt64, segments: [Segment], end: WALPosition,
     chain: UInt32, hardState: HardState, last: EntryID
@@ -111,8 +112,8 @@ public struct WriteAheadLog: Sendable {
     durable = end
   }
 
-  /// A new, empty log and what makes it durable; the folder holds none yet.
-  /// `salt`: a random number that clients cannot know.
+  /// Returns a new, empty log and the operations that create it. The directory must not contain a
+  /// log. `salt` is a random number that clients cannot know.
   public static func create(
     _ configuration: Configuration, salt: UInt64
   ) -> (log: WriteAheadLog, operations: [DiskOperation]) {
@@ -144,7 +145,7 @@ public struct WriteAheadLog: Sendable {
 
   // MARK: - Appending
 
-  /// Something waits for a flush.
+  /// Whether any request is waiting for a flush.
   public var hasWaiting: Bool { !waiting.isEmpty }
 
   public var isWriting: Bool {
@@ -152,7 +153,7 @@ public struct WriteAheadLog: Sendable {
     return false
   }
 
-  /// Takes a request into the next flush.
+  /// Queues a request for the next flush.
   public mutating func append(_ request: PersistRequest) {
     if let state = request.hardState {
       waiting.append(.record(.hardState(state)))
@@ -164,14 +165,14 @@ public struct WriteAheadLog: Sendable {
     waiting.append(.end(request.sequence))
   }
 
-  /// Says that a durable snapshot took the place of the log up to `id`: what follows continues
+  /// Records that a durable snapshot has replaced the log up to `id`. Later entries continue from
   /// there.
   public mutating func reset(to id: EntryID) {
     waiting.append(.record(.reset(id)))
   }
 
-  /// The operations that make the oldest of what waits durable; nil where nothing waits.
-  /// Answer `completed` or `failed` before the next flush.
+  /// Returns the operations that persist the next batch, or nil if nothing is queued. Call
+  /// `completed` or `failed` before the next flush.
   public mutating func flush() throws(WALError) -> [DiskOperation]? {
     switch phase {
     case .poisoned: throw .poisoned
@@ -212,7 +213,8 @@ public struct WriteAheadLog: Sendable {
     return operations
   }
 
-  /// The outstanding flush is durable. The last request that is so now; nil where none ended in it.
+  /// Records that the outstanding flush is durable. Returns the last request that it completed, if
+  /// any.
   public mutating func completed() -> PersistSequence? {
     guard case .writing(let end, let sequence) = phase else {
       preconditionFailure("no flush is outstanding")
@@ -223,8 +225,8 @@ public struct WriteAheadLog: Sendable {
     return sequence
   }
 
-  /// The outstanding flush failed: what is durable is unknown from now on, so nothing is written
-  /// any more.
+  /// Records that the outstanding flush failed. It is no longer known what is durable, so all
+  /// further writes fail.
   public mutating func failed() {
     phase = .poisoned
   }
@@ -249,7 +251,7 @@ public struct WriteAheadLog: Sendable {
     return (records, sequence)
   }
 
-  /// Begins the next generation in a spare file, or in a new one.
+  /// Starts the next generation in a spare file, or in a new one.
   private mutating func startSegment(
     into buffer: inout ByteBuffer, _ operations: inout [DiskOperation]
   ) {
@@ -270,8 +272,8 @@ public struct WriteAheadLog: Sendable {
     currentFile = file
   }
 
-  /// The batch at `end`, behind what `buffer` holds: in one piece, but for long payloads, which are
-  /// written from where they lie.
+  /// Encodes the batch at `end`, after the contents of `buffer`. Large payloads become separate
+  /// chunks, so that they are not copied.
   private mutating func encode(
     _ records: [WALRecord], bodyBytes: Int, after buffer: inout ByteBuffer
   ) -> [Bytes] {
@@ -314,11 +316,11 @@ public struct WriteAheadLog: Sendable {
 
   // MARK: - Segments
 
-  /// Returns what replaces all files of this log by one that holds `entries` behind `checkpoint`.
-  /// The log must be recovered afterwards, which removes the old files.
+  /// Returns the operations that replace all files of this log with one that holds `entries` after
+  /// `checkpoint`. The log must be recovered afterwards, which removes the old files.
   ///
-  /// One rename makes the step atomic: the new segment leaves out a generation, and recovery reads
-  /// nothing in front of such a gap.
+  /// A single rename makes this atomic: the new segment skips a generation, and recovery ignores
+  /// everything before such a gap.
   public func replacement(after checkpoint: EntryID, _ entries: [Entry]) -> [DiskOperation] {
     var hardState = self.hardState
     for index in 0..<waiting.count {
@@ -362,11 +364,11 @@ public struct WriteAheadLog: Sendable {
     }
   }
 
-  /// Segment files that hold the log.
+  /// The number of segment files in the log.
   public var segmentCount: Int { segments.count }
 
-  /// What takes segments out of the log whose entries the owner can do without: those up to
-  /// `index`. They become spares. Safe to lose: recovery needs none of them.
+  /// Returns the operations that recycle or remove the segments whose entries are all at or before
+  /// `index`. They may be lost in a crash, because recovery does not need those segments.
   public mutating func release(through index: LogIndex) -> [DiskOperation] {
     var operations: [DiskOperation] = []
     let index = configuration.plantedBug.is(.logReleasedEarly) ? last.index : index
@@ -386,9 +388,9 @@ public struct WriteAheadLog: Sendable {
     return operations
   }
 
-  /// What makes a spare segment before the current one is full, piece by piece, so that no write
-  /// waits for a whole one; nil while none is needed or a piece is under way. Answer
-  /// `sparePrepared`.
+  /// Returns the next operations that prepare a spare segment before the current one is full, or
+  /// nil if none is needed or a write is in progress. Small steps keep log writes from waiting.
+  /// Call `sparePrepared` when they complete.
   public mutating func prepareSpare() -> [DiskOperation]? {
     if partialSpare == nil {
       guard spares.isEmpty, Int(end.offset) * 2 > segments[segments.count - 1].bytes else {
@@ -419,7 +421,7 @@ public struct WriteAheadLog: Sendable {
     return operations
   }
 
-  /// The piece that `prepareSpare` asked for is written.
+  /// Records that the operations from `prepareSpare` have completed.
   public mutating func sparePrepared() {
     guard var spare = partialSpare, spare.isWriting else {
       preconditionFailure("no piece of a spare is under way")

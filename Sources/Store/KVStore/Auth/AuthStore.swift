@@ -8,7 +8,7 @@ struct AuthStore {
     var passwordHash: Bytes
     /// The user was added with `no_password`, and can only authenticate by certificate.
     let hasNoPassword: Bool
-    /// Sorted.
+    /// The names of the user's roles, sorted.
     var roles: [Bytes] = []
     /// The auth revision at which the password was set. Older tokens are invalid.
     var passwordRevision: UInt64
@@ -155,7 +155,7 @@ struct AuthStore {
   }
 }
 
-/// Why a request about users or roles is refused.
+/// The reason why a request about users or roles was rejected.
 public enum AuthError: Error, Hashable, Sendable {
   case rootUserMissing, rootRoleMissing
   case userNameEmpty, userExists, userNotFound

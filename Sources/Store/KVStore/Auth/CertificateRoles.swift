@@ -1,17 +1,17 @@
 public import Base
 import JSON
 
-/// Why a document is not one of certificate roles.
+/// An error in parsing a certificate roles document.
 public enum CertificateRolesError: Error, Hashable, Sendable {
   case notJSON(line: Int, column: Int)
   /// A member is missing, unknown, or of the wrong type; the path is as in
   /// `roles[0].permissions[2]`.
   case wrongShape(path: String)
-  /// A role comes twice, or is called `root`, which is built in.
+  /// A role is duplicated, or has the built-in name `root`.
   case reservedOrRepeatedRole(path: String)
-  /// `{cn}` does not stand for a whole component between slashes, or stands in a range with an end.
+  /// `{cn}` is not a complete path component, or is used with `rangeEnd`.
   case unsafePlaceholder(path: String)
-  /// A range that holds no key.
+  /// A range contains no key.
   case emptyRange(path: String)
 }
 
@@ -31,7 +31,7 @@ extension CertificateRolesError: CustomStringConvertible {
   }
 }
 
-/// Who may read and write what, by client certificate: user = CN, role = each O.
+/// Key permissions by client certificate: the CN is the user, and each O is a role.
 ///
 /// The document is JSON:
 ///
@@ -41,20 +41,21 @@ extension CertificateRolesError: CustomStringConvertible {
 ///       {"key": "/version", "access": "read"},
 ///       {"grants": "/nodes/{cn}/grants", "access": "read"}]}]}
 ///
-/// - `key` alone is one key; with `prefix` all keys that begin with it; with `rangeEnd` the keys
-///   from `key` up to before `rangeEnd`. `access` is `read`, `write` or `readwrite`.
+/// - `key` alone is one key. With `prefix`, it is all keys that start with it. With `rangeEnd`, it
+///   is the keys from `key` up to, but excluding, `rangeEnd`. `access` is `read`, `write` or
+///   `readwrite`.
 /// - `grants` lets the client read exactly the key K, which begins with `/`, while the key
 ///   `<grants>` + K exists.
-/// - `{cn}` is replaced by the certificate's CN. It must be a whole component: behind a `/` or at
-///   the start, and before a `/` (or the end, for a single key), so that `n1` never reaches what is
-///   `n10`'s. A CN that is empty or holds a `/` gets nothing from such a permission.
-/// - O `root` is the administrator and may do everything. A client whose Os name no role gets
-///   nothing.
+/// - `{cn}` is replaced by the certificate's CN. It must be a complete path component: after a `/`
+///   or at the start, and before a `/` (or the end, for a single key), so that `n1` cannot access
+///   the keys of `n10`. Such a permission does not apply to a CN that is empty or contains a `/`.
+/// - The O `root` is the administrator and has full access. A client whose Os name no role has no
+///   access.
 public struct CertificateRoles: Hashable, Sendable {
-  /// The role of the administrator: built in.
+  /// The built-in administrator role.
   public static let administrator: Bytes = "root"
 
-  /// As it was applied.
+  /// The document as it was applied.
   public let document: Bytes
   let roles: [Role]
 
@@ -76,13 +77,13 @@ public struct CertificateRoles: Hashable, Sendable {
     let canWrite: Bool
   }
 
-  /// A key that may hold `{cn}` once.
+  /// A key that may contain `{cn}` once.
   struct Pattern: Hashable, Sendable {
     let before: Bytes
-    /// nil: there is no `{cn}` in it.
+    /// The part after `{cn}`, or nil if there is no placeholder.
     let after: Bytes?
 
-    /// nil where this CN gets nothing from it.
+    /// Substitutes the CN. Returns nil if the pattern does not apply to this CN.
     func expanded(_ commonName: Bytes) -> Bytes? {
       guard let after else { return before }
       let name = commonName.array
@@ -184,7 +185,7 @@ public struct CertificateRoles: Hashable, Sendable {
     return .prefix(pattern)
   }
 
-  /// Splits at `{cn}`, which must be a whole component.
+  /// Splits at `{cn}`, which must be a complete path component.
   private static func pattern(
     _ text: String, _ path: String
   ) throws(CertificateRolesError) -> Pattern {

@@ -1,6 +1,6 @@
 public import Base
 
-/// Who sent a request: the verified client certificate, and the user that the client claims to be.
+/// The sender of a request: its verified client certificate, and the user that it claims to be.
 public struct ClientIdentity: Hashable, Sendable {
   /// Which of etcd's users a client is. It has no effect while authentication is disabled.
   public enum User: Hashable, Sendable {
@@ -24,7 +24,7 @@ public struct ClientIdentity: Hashable, Sendable {
     self.user = user
   }
 
-  /// The store itself, which may do everything.
+  /// The identity of the store itself, which has full access.
   public static let store = ClientIdentity(
     commonName: Bytes(), organizations: [CertificateRoles.administrator])
 
@@ -35,7 +35,7 @@ public struct ClientIdentity: Hashable, Sendable {
     return ClientIdentity(commonName: commonName, organizations: organizations)
   }
 
-  /// The same identity in storage of its own.
+  /// A copy that shares no storage with the request.
   var detached: ClientIdentity {
     var copy = ClientIdentity(
       commonName: commonName.detached, organizations: organizations.map(\.detached), user: user)

@@ -2,7 +2,7 @@ import Base
 import EtcdAPI
 
 extension KeySpace {
-  /// Returns what a client may do; nil if nothing restricts any client.
+  /// Returns a client's permissions, or nil if access control is disabled.
   func permissions(_ identity: ClientIdentity?) throws(KVError) -> Permissions? {
     guard certificateRoles != nil || auth.isEnabled else { return nil }
     guard let identity else { throw auth.isEnabled ? .auth(.userNameEmpty) : .permissionDenied }
@@ -13,7 +13,7 @@ extension KeySpace {
   }
 
   /// A certificate role needs no user, so enabling authentication does not affect Keelson's
-  /// components. It is also the most that a token can give to the holder of that certificate.
+  /// components. The role also limits what a token can grant to the certificate's holder.
   private func computePermissions(_ identity: ClientIdentity) throws(KVError) -> Permissions {
     let certificatePermissions = identity.certificate.flatMap { certificate in
       certificateRoles.map { Permissions(certificate, under: $0) }
@@ -46,8 +46,8 @@ extension KeySpace {
     return identity?.commonName ?? Bytes()
   }
 
-  /// The roles take effect with this entry of the log, for open watches too. An empty document puts
-  /// them out of force.
+  /// Applies a certificate roles document. It takes effect with this log entry, including for open
+  /// watches. An empty document disables certificate roles.
   mutating func applyCertificateRoles(
     _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
@@ -89,8 +89,8 @@ extension KeySpace {
     try require(.read, KeyRange(key: request.key, rangeEnd: request.rangeEnd), permissions)
   }
 
-  /// A put under a lease can later delete all its keys, so it needs them all (etcd
-  /// checkLeasePuts); prev_kv reads.
+  /// A put with a lease requires write access to all keys of the lease, because it can later delete
+  /// them (etcd checkLeasePuts). prev_kv requires read access.
   func check(_ request: PutRequest, _ permissions: Permissions) throws(KVError) {
     let range = KeyRange(key: request.key, rangeEnd: Bytes())
     try require(.write, range, permissions)
@@ -106,7 +106,7 @@ extension KeySpace {
     if request.prevKv { try require(.read, range, permissions) }
   }
 
-  /// Compares read; both branches are checked, whichever runs.
+  /// Compares require read access. Both branches are checked, regardless of which runs.
   func check(_ request: TxnRequest, _ permissions: Permissions) throws(KVError) {
     var leases: Set<Int64> = []
     try check(request, permissions, checked: &leases)
@@ -138,7 +138,7 @@ extension KeySpace {
     of lease: Lease, _ access: Access, _ permissions: Permissions
   ) throws(KVError) {
     if permissions.isAdministrator { return }
-    // All Events share a lease, and each put under it gets here.
+    // A fast path, because all Events share a lease and every put with it is checked here.
     if let bounds = lease.keyBounds, !bounds.upperBound.isEmpty,
       permissions.covers(
         KeyRange(key: bounds.lowerBound, rangeEnd: bounds.upperBound.successor), access)

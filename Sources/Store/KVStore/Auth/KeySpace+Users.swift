@@ -21,7 +21,7 @@ extension KeySpace {
   public var tokenSecret: Bytes { auth.tokenSecret }
   public var hasCertificateRoles: Bool { certificateRoles != nil }
 
-  /// The change takes effect with this entry of the log, for open watches too.
+  /// Applies an auth change. It takes effect with this log entry, including for open watches.
   mutating func applyAuthChange(
     _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {

@@ -6,7 +6,7 @@ enum Access {
   case write
 }
 
-/// What one client may do, by its certificate roles or as a user.
+/// The permissions of one client, from its certificate roles or its user.
 struct Permissions {
   private(set) var isAdministrator = false
   /// Whether the client's certificate names a certificate role that exists, or `root`.
@@ -15,7 +15,7 @@ struct Permissions {
   private(set) var userName: Bytes?
   private var reads = RangeUnion([])
   private var writes = RangeUnion([])
-  /// Prefixes of grant keys: the client reads K while prefix + K exists.
+  /// The prefixes of grant keys. The client may read K while prefix + K exists.
   private(set) var grants: [Bytes] = []
 
   static var unrestricted: Permissions { Permissions(isAdministrator: true) }
@@ -58,7 +58,7 @@ struct Permissions {
     (reads, writes) = (union(of: .read), union(of: .write))
   }
 
-  /// Returns what both this user and a certificate role may do.
+  /// Returns the permissions that this user and a certificate role have in common.
   func intersection(_ role: Permissions) -> Permissions {
     if role.isAdministrator { return self }
     var both = role
@@ -69,8 +69,8 @@ struct Permissions {
     return both
   }
 
-  /// Whether the whole range lies within what is permitted. A range whose end is not behind its
-  /// start holds no key and is judged by its start.
+  /// Whether the entire range is permitted. An empty range, whose end is not after its start, is
+  /// evaluated by its start.
   func covers(_ range: KeyRange, _ access: Access) -> Bool {
     if isAdministrator { return true }
     let end = range.isSingle ? range.start.successor : range.end

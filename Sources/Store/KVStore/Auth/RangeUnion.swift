@@ -2,7 +2,7 @@ import Base
 
 /// A union of key ranges, kept as disjoint ranges in order.
 struct RangeUnion {
-  /// An end of nil is the end of all keys.
+  /// A nil end means that the range is unbounded.
   typealias Element = (start: Bytes, end: Bytes?)
 
   private(set) var ranges: [Element] = []

@@ -1,15 +1,15 @@
 import Base
 import Protobuf
 
-/// The buckets of a backup, which are those of etcd's own file and one more:
+/// The buckets of a backup: those of etcd's database file, plus `keelson`.
 ///
 ///     key       revision (main u64, `_`, sub u64, and `t` for a deletion) -> mvccpb.KeyValue
 ///     lease     id u64 -> leasepb.Lease
-///     meta      how far history is compacted
+///     meta      the compacted revision
 ///     auth      whether authentication is enabled, and the auth revision
 ///     authUsers name -> authpb.User
 ///     authRoles name -> authpb.Role
-///     keelson   the certificate roles, the cluster time, and who wrote each revision when
+///     keelson   the certificate roles, the cluster time, and each revision's writer and time
 ///
 /// Numbers in keys are big-endian. The other buckets of etcd stay empty.
 enum BackupSchema {
@@ -25,12 +25,12 @@ enum BackupSchema {
   static let authEnabled: Bytes = "authEnabled"
   static let authRevision: Bytes = "authRevision"
 
-  /// Keys of `meta`. etcd sets the first when a compaction has ended, the second when it begins.
+  /// Keys of `meta`. etcd sets the first when a compaction finishes, and the second when it starts.
   static let compactions: [Bytes] = ["finishedCompactRev", "scheduledCompactRev"]
 
-  /// Keys of `keelson`. The first holds the roles' revision (varint) and their document, the second
-  /// milliseconds (varint). Those with the prefix hold runs of a revision, wall milliseconds
-  /// (varints) and a user's name behind its length.
+  /// Keys of `keelson`. The first holds the roles' revision (varint) and their document, and the
+  /// second the cluster time in milliseconds (varint). Keys with the prefix hold a sequence of
+  /// records: revision, wall milliseconds (varints) and length-prefixed user name.
   static let roles: Bytes = "roles"
   static let time: Bytes = "time"
   static let writersPrefix: Bytes = "writers"
@@ -46,7 +46,7 @@ enum BackupSchema {
     return key.take()
   }
 
-  /// Reads what `key` writes; nil for anything else, and for revisions that no store reaches.
+  /// Parses a revision key. Returns nil if it is malformed or its revision is implausibly large.
   static func revision(_ key: Bytes) -> (main: Int64, sub: Int, isTombstone: Bool)? {
     let isTombstone = key.count == revisionBytes + 1 && key[revisionBytes] == UInt8(ascii: "t")
     guard isTombstone || key.count == revisionBytes else { return nil }
@@ -62,7 +62,7 @@ enum BackupSchema {
     key(main: record.main, sub: record.sub, isTombstone: record.isTombstone)
   }
 
-  /// Returns the part of a record's memory that etcd keeps. Of a deletion that is only the key.
+  /// Returns the range of a record's memory that etcd stores. For a deletion, this is only the key.
   static func value(of record: LogRecord) -> Range<Int> {
     record.isTombstone ? record.body.lowerBound..<record.keyRange.upperBound : record.body
   }

@@ -2,10 +2,10 @@ public import Base
 import EtcdAPI
 import Protobuf
 
-/// A backup in the making: the state at one revision, written as etcd's file in slices.
+/// Incrementally writes the state at one revision as an etcd database file.
 ///
-/// It holds the log's segments as they were at its start. Writes and compactions go on beside it,
-/// but the memory that a compaction frees comes back only once the backup is dropped.
+/// It retains the log segments as of its start. Writes and compactions continue concurrently, but
+/// memory freed by a compaction is released only when the backup is dropped.
 public struct IncrementalBackup {
   private let parts: [Part]
   private let segments: [LogSegment]
@@ -13,13 +13,13 @@ public struct IncrementalBackup {
   private let damage: DamageFlag
   private var cursor = Cursor()
   private var plan = BoltPlan()
-  /// Nil during the first pass, which only makes the plan.
+  /// Nil during the first pass, which only builds the plan.
   private var writer: BoltWriter?
-  /// The bytes that are still to come, once the first one has.
+  /// The bytes not yet returned. Valid once output has started.
   public private(set) var remainingBytes: UInt64 = 0
   public private(set) var isFinished = false
 
-  /// A run of one bucket's entries.
+  /// A sequence of entries of one bucket.
   private struct Part {
     let bucket: Bytes
     var content = Content.entries([])
@@ -37,7 +37,7 @@ public struct IncrementalBackup {
     var index = 0
   }
 
-  /// Handling an entry takes about as long as copying so many bytes.
+  /// The processing cost of one entry, in equivalent copied bytes.
   private static let entryCost = 256
 
   fileprivate init(_ space: borrowing KeySpace) {
@@ -55,7 +55,8 @@ public struct IncrementalBackup {
     let leases = space.lessor.records.map(BackupSchema.entry).sorted { $0.key < $1.key }
     let userRoles = space.auth.roleRecords.map { BoltEntry(key: $0.name, value: $0.encoded) }
     let users = space.auth.userRecords.map { BoltEntry(key: $0.name, value: $0.encoded) }
-    // etcd takes the revision from the last key. Its own restore records a bump with an empty one.
+    // etcd derives the revision from the last key. Its own restore records a revision bump with an
+    // empty value.
     let newest = segments.last { $0.count > 0 }.map { $0.record($0.count - 1).main } ?? 1
     let bump = BoltEntry(key: BackupSchema.key(main: space.revision), value: Bytes())
     parts = [
@@ -76,8 +77,8 @@ public struct IncrementalBackup {
     ]
   }
 
-  /// Goes through about `bytesMax` bytes of the state, and returns the file's next bytes. There are
-  /// none during the first half of the work.
+  /// Processes about `bytesMax` bytes of the state and returns the next bytes of the file. The
+  /// first pass returns none.
   public mutating func next(bytesMax: Int) -> Bytes {
     precondition(!isFinished, "a backup ends once")
     var buffer = ByteBuffer()
@@ -106,7 +107,7 @@ public struct IncrementalBackup {
     (writer, remainingBytes, plan, cursor) = (newWriter, newWriter.size, BoltPlan(), Cursor())
   }
 
-  /// Moves on by one place, and returns the entry that stood there, if one did.
+  /// Advances the cursor by one position and returns the entry there, if any.
   private mutating func step(_ budget: inout Int) -> BoltEntry? {
     budget -= Self.entryCost
     switch parts[cursor.part].content {
@@ -156,7 +157,7 @@ public struct IncrementalBackup {
 }
 
 extension KeySpace {
-  /// Begins a backup of the state as it is now; for the administrator.
+  /// Starts a backup of the current state. Requires the administrator role.
   public func startBackup(identity: ClientIdentity?) throws(KVError) -> IncrementalBackup {
     try authorize(.administrator, identity)
     return IncrementalBackup(self)

@@ -2,19 +2,19 @@ import Base
 import EtcdAPI
 import Protobuf
 
-/// Why a file is no backup that can be restored.
+/// The reason why a file cannot be restored as a backup.
 public enum BackupError: Error, Hashable, Sendable {
   case file(BoltError)
-  /// It is a bbolt file, but of another program than etcd.
+  /// The file is a bbolt database, but not an etcd one.
   case noKeys
   /// An entry of this bucket is malformed or out of order.
   case damaged(bucket: String)
-  /// A key hangs on a lease that the backup does not have.
+  /// A key is attached to a lease that is missing from the backup.
   case leaseMissing(Int64)
 }
 
 extension BoltReader {
-  /// Whether Keelson wrote this backup. One of etcd says nothing about certificate roles.
+  /// Whether Keelson wrote this backup. An etcd backup has no certificate roles.
   public var hasCertificateRoles: Bool { bucketNames.contains(BackupSchema.keelson) }
 
   /// Returns the checksum that `etcdutl snapshot status` prints: of every name, key and value.
@@ -30,7 +30,8 @@ extension BoltReader {
     return checksum.value
   }
 
-  /// Whatever `body` throws but a `BackupError` means that the bucket is damaged.
+  /// Calls `body` for each entry. Any error other than a `BackupError` is reported as a damaged
+  /// bucket.
   fileprivate func visit(_ bucket: Bytes, _ body: (BoltEntry) throws -> Void) throws(BackupError) {
     do {
       var cursor = try entries(of: bucket)
@@ -56,7 +57,7 @@ extension AuthStore {
         revision = min(max(entry.value.array.reduce(0) { $0 << 8 | UInt64($1) }, 1), 1 << 61)
       }
     }
-    // The backup does not say when a password was set, so no older token may count.
+    // The backup does not record when a password was set, so all older tokens must be invalid.
     let restored = revision
     try backup.visit(BackupSchema.users) { try insert(user: $0.value, passwordRevision: restored) }
     try backup.visit(BackupSchema.userRoles) { try insert(role: $0.value) }
@@ -72,8 +73,8 @@ extension KeySpace {
     var user = Bytes()
   }
 
-  /// Reads the state out of a backup of etcd or Keelson: keys with their history, users, roles,
-  /// and leases, which get their full TTL again. Alarms are not restored.
+  /// Restores the state from an etcd or Keelson backup: keys with their history, users, roles, and
+  /// leases, whose TTLs restart. Alarms are not restored.
   public static func restored(
     from backup: BoltReader, configuration: KeySpaceConfiguration = KeySpaceConfiguration()
   ) throws(BackupError) -> KeySpace {
@@ -100,7 +101,7 @@ extension KeySpace {
       guard BackupSchema.compactions.contains(entry.key) else { return }
       space.compacted = max(space.compacted, BackupSchema.revision(entry.value)?.main ?? -1)
     }
-    // A compaction may have taken the last revisions, if they were deletions.
+    // A compaction may have removed the last revisions, if they were deletions.
     space.revision = max(last.main, space.compacted)
     try space.attachRestoredLeases()
     return space
@@ -149,7 +150,7 @@ extension KeySpace {
     append(pair, at: position, wall: writer.wall, user: writer.user)
   }
 
-  /// Appends a change that another store has made, with the numbers that it has there.
+  /// Appends a change from another store, preserving its revision and version.
   mutating func append(
     _ pair: KeyValue, at position: (main: Int64, sub: Int, isTombstone: Bool), wall: WallTime,
     user: Bytes
@@ -169,17 +170,18 @@ extension KeySpace {
     if let missing = attachLeases() { throw .leaseMissing(missing.knownFields.lease) }
   }
 
-  /// Puts other certificate roles in force in a state that no member serves yet.
+  /// Replaces the certificate roles of a state that no member serves yet.
   public mutating func setCertificateRoles(_ roles: CertificateRoles?) {
     certificateRoles = roles
     certificateRolesRevision = roles == nil ? 0 : certificateRolesRevision + 1
   }
 
-  /// Makes this the first state of a cluster of other members, after a restore or the loss of a
-  /// majority.
+  /// Makes this the initial state of a cluster with new members, after a restore or a loss of
+  /// quorum.
   ///
-  /// Clients may have seen revisions that the state lacks. So it skips as many as it is told, and
-  /// marks all before them compacted: every watch then ends, and its client lists anew.
+  /// Clients may have seen revisions that this state lacks. It therefore skips the given number of
+  /// revisions and marks all earlier ones as compacted, so that every watch ends and its client
+  /// relists.
   public mutating func startNewCluster(
     with memberList: MemberList, skippingRevisions skipped: Int64
   ) {

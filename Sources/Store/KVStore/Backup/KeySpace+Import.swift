@@ -1,19 +1,19 @@
 import Base
 import EtcdAPI
 
-/// Takes the history of another store under that store's own revisions, so that clients which have
-/// used the other one can go on here.
+/// Imports the history of another store with its original revisions, so that its clients can
+/// continue with this store.
 ///
-/// A request brings changes in the order of their revisions, and names how many came before it. So
-/// one that is repeated does nothing, and any other client's write is noticed. The leases of these
-/// keys are held: they do not end until the last request gives each its time.
+/// Each request has changes in revision order and the number of changes before it. A repeated
+/// request therefore has no effect, and a write by any other client is detected. The leases of
+/// imported keys are held: they do not expire until the final requests set their TTLs.
 extension KeySpace {
-  /// The expiry of a lease that is held.
+  /// The expiry of a held lease.
   private static let never = UInt64.max
-  /// Revisions below this one have room to count on.
+  /// The revision limit, which leaves headroom before overflow.
   private static let revisionMax: Int64 = 1 << 61
 
-  /// How many changes of keys there have ever been.
+  /// The total number of key changes ever applied.
   private var changeCount: Int64 { Int64(log.nextOrdinal - 1) }
 
   mutating func applyImport(_ command: KVCommand, _ writer: inout ResponseWriter) throws(KVError) {
@@ -27,7 +27,7 @@ extension KeySpace {
       let user = writerName(command.identity)
       for event in request.events { append(event, by: user) }
     }
-    // The history before the copy is not here.
+    // The history before the copied revision was not imported.
     if request.copiedRevision > max(compacted, 0) {
       revision = max(revision, request.copiedRevision)
       compacted = request.copiedRevision
@@ -44,11 +44,11 @@ extension KeySpace {
     guard request.changesBefore == changeCount - Int64(request.events.count),
       let last = request.events.last?.kv, let record = log.record(log.nextOrdinal - 1)
     else { return false }
-    // Members differ in whether they still have a record that is compacted.
+    // Members differ in whether they still have a compacted record.
     return record.main >= compacted && record.main == last.modRevision && record.key == last.key
   }
 
-  /// Refuses changes that would not make a history behind the present one.
+  /// Rejects changes that would not validly extend the current history.
   private func check(_ request: ImportRequest) throws(KVError) {
     guard request.changesBefore == changeCount else { throw .importOutOfOrder }
     // A revision may be continued, since a large one does not fit into one request.
@@ -81,7 +81,8 @@ extension KeySpace {
     lessor.attach(pair.key, to: pair.lease)
   }
 
-  /// The leases that the last requests did not name have ended in the other store.
+  /// Expires the held leases that the final requests did not list, since they ended in the other
+  /// store.
   private mutating func expireHeldLeases() {
     for lease in lessor.records where lease.expiry == Self.never {
       lessor.set(lease.id, seconds: 0, expiry: clusterMilliseconds)

@@ -13,7 +13,8 @@ public struct BoltEntry: Hashable, Sendable {
 
 /// The layout of a bbolt file, version 2, in which etcd keeps its data and sends its backups.
 ///
-/// The file is a row of pages, and each bucket is a B+ tree of them. Numbers are little-endian.
+/// The file is a sequence of pages, and each bucket is a B+ tree of pages. Numbers are
+/// little-endian.
 ///
 ///     page      number u64, kind u16, elements u16, further pages u32, the elements, their bytes
 ///     branch    element: distance to its key u32, key length u32, child page u64
@@ -22,8 +23,8 @@ public struct BoltEntry: Hashable, Sendable {
 ///               pages in all, transaction, FNV-1a of all that (u64 each)
 ///     bucket    root page u64, sequence u64; with root 0 its only leaf follows
 ///
-/// Pages 0 and 1 are meta pages, of which the one with the later transaction counts. The root
-/// bucket holds the others by name.
+/// Pages 0 and 1 are meta pages; the one with the later transaction is current. The root bucket
+/// contains the other buckets by name.
 enum BoltPage {
   enum Kind: UInt16 {
     case branch = 0x01
@@ -34,7 +35,7 @@ enum BoltPage {
 
   static let magic: UInt32 = 0xED0C_DAED
   static let version: UInt32 = 2
-  /// The size that is written. Other machines' files have other sizes.
+  /// The page size for writing. Files from other machines may use other sizes.
   static let bytes = 4096
   static let headerBytes = 16
   static let elementBytes = 16
@@ -48,6 +49,6 @@ enum BoltPage {
     meta.array.reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x0100_0000_01B3 }
   }
 
-  /// Returns how many pages so many bytes take.
+  /// Returns the number of pages needed for `count` bytes.
   static func span(of count: Int) -> Int { (count + bytes - 1) / bytes }
 }

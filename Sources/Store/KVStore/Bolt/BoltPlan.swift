@@ -1,7 +1,7 @@
 public import Base
 
-/// The leaves that a bbolt file is going to have. Its first page names its last one, so a file that
-/// is streamed has to be gone through twice: once for this plan, and once for `BoltWriter`.
+/// The planned leaves of a bbolt file. The first page refers to the last, so streaming a file takes
+/// two passes: one for this plan, and one for `BoltWriter`.
 public struct BoltPlan: Sendable {
   struct Leaf {
     let firstKey: Bytes
@@ -12,12 +12,12 @@ public struct BoltPlan: Sendable {
   private(set) var buckets: [(name: Bytes, leafCount: Int)] = []
   private(set) var leaves: [Leaf] = []
 
-  /// Leaves of several pages waste less room at their ends, and need fewer branches.
+  /// Multi-page leaves waste less space at their ends and need fewer branches.
   private static let leafBytesMax = 8 * BoltPage.bytes
 
   public init() {}
 
-  /// Begins a bucket, or goes on with the last one. Names must ascend.
+  /// Starts a bucket, or continues the last one. Names must be in ascending order.
   public mutating func start(bucket name: Bytes) {
     if let last = buckets.last?.name {
       if last == name { return }

@@ -1,17 +1,17 @@
 public import Base
 
-/// Why a file cannot be read as one of bbolt.
+/// An error in reading a bbolt file.
 public enum BoltError: Error, Hashable, Sendable {
-  /// Neither meta page is whole.
+  /// Neither meta page is valid.
   case notBolt
   /// The file ends before this page does, or cannot be read there.
   case truncated(page: UInt64)
   case damaged(page: UInt64)
 }
 
-/// Reads the buckets of a bbolt file. The file is a stranger's: nothing in it can make this trap.
+/// Reads the buckets of a bbolt file. The file is untrusted, and no content can cause a trap.
 public struct BoltReader {
-  /// Returns the file's bytes from an offset on; fewer than were asked for where it has no more.
+  /// Returns the file's bytes at an offset. Returns fewer than requested at the end of the file.
   public typealias Source = (_ offset: UInt64, _ count: Int) -> Bytes
 
   private let pages: BoltPages
@@ -32,7 +32,8 @@ public struct BoltReader {
 
   public var bucketNames: [Bytes] { buckets.map(\.key) }
 
-  /// Returns the entries of a bucket in the order of their keys; none where it does not exist.
+  /// Returns a cursor over a bucket's entries in key order. It is empty if the bucket does not
+  /// exist.
   public func entries(of name: Bytes) throws(BoltError) -> BoltCursor {
     guard let value = buckets.first(where: { $0.key == name })?.value else {
       return BoltCursor(pages, root: nil)
@@ -50,7 +51,7 @@ public struct BoltReader {
 
     static let bytes = BoltPage.headerBytes + BoltPage.metaBytes + 8
 
-    /// The second meta page lies at the offset that it names as the size of a page.
+    /// Parses a meta page. The offset of the second meta page must equal its page size.
     init?(_ page: Bytes, at offset: Int) {
       guard page.count == Self.bytes else { return nil }
       let meta = page.dropFirst(BoltPage.headerBytes)
@@ -67,12 +68,12 @@ public struct BoltReader {
   }
 }
 
-/// Walks through one bucket.
+/// Iterates over the entries of one bucket.
 public struct BoltCursor {
   private let pages: BoltPages
-  /// The way from the root to the present leaf, with the next element of each node.
+  /// The path from the root to the current leaf, with the next element of each node.
   private var path: [(node: BoltNode, next: Int)]
-  /// A tree reaches each page once, so more than the file has means that branches form a circle.
+  /// Detects cycles: a tree visits each page once, so it cannot visit more pages than the file has.
   private var pagesLeft: UInt64
 
   private static let depthMax = 64
@@ -83,7 +84,7 @@ public struct BoltCursor {
     pagesLeft = pages.count
   }
 
-  /// Returns nil behind the last entry.
+  /// Returns the next entry, or nil after the last.
   public mutating func next() throws(BoltError) -> BoltEntry? {
     while let (node, element) = path.last {
       guard element < node.count else {
@@ -153,7 +154,7 @@ private struct BoltNode {
 }
 
 extension Bytes {
-  /// Reads a little-endian number of `width` bytes, which the caller knows to be there.
+  /// Reads a little-endian number of `width` bytes, which must be in bounds.
   fileprivate func number(at offset: Int, width: Int) -> UInt64 {
     (0..<width).reduce(0) { $0 | UInt64(self[offset + $1]) << UInt64(8 * $1) }
   }

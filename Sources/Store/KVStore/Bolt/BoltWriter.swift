@@ -1,15 +1,15 @@
 public import Base
 
-/// Writes a bbolt file from its first byte to its last, as a `BoltPlan` foresees it:
+/// Writes a bbolt file sequentially, following a `BoltPlan`:
 ///
 ///     meta, meta, free list | the leaves of all buckets | their branches, the root bucket
-///       begin               | add, add, ...             | finish
+///       start               | add, add, ...             | finish
 public struct BoltWriter: Sendable {
   private let leaves: [BoltPlan.Leaf]
   private var leavesWritten = 0
   private var pendingEntries: [BoltEntry] = []
   private var nextLeafPage = Self.firstLeafPage
-  /// The pages behind the leaves, and the number of the one that would follow them.
+  /// The pages after the leaves, and the total number of pages.
   private var tail = ByteBuffer()
   private var pageCount = Self.firstLeafPage
   private var rootPage: UInt64 = 0
@@ -18,7 +18,7 @@ public struct BoltWriter: Sendable {
 
   private static let freeListPage: UInt64 = 2
   private static let firstLeafPage: UInt64 = 3
-  /// So many of etcd's keys fit into one page of a branch.
+  /// The number of etcd keys that fit into one branch page.
   private static let childrenMax = 112
 
   public init(_ plan: BoltPlan) {
@@ -56,7 +56,8 @@ public struct BoltWriter: Sendable {
     _ = Self.writePage(Self.freeListPage, .freeList, count: 0, body: Bytes(), into: &buffer)
   }
 
-  /// Takes the plan's entries once more, in their order. Bytes come with a leaf's last entry.
+  /// Adds the next entry, in the same order as in the plan. A leaf is written when its last entry
+  /// is added.
   public mutating func add(_ entry: BoltEntry, into buffer: inout ByteBuffer) {
     pendingEntries.append(entry)
     guard pendingEntries.count == leaves[leavesWritten].count else { return }
@@ -76,7 +77,7 @@ public struct BoltWriter: Sendable {
   private mutating func addBucket(over leaves: [Child]) -> Bytes {
     var level = leaves
     while level.count > 1 {
-      // Children are shared out evenly, since bbolt cannot delete below a branch with only one.
+      // Distribute children evenly, since bbolt cannot delete below a branch with only one child.
       let branches = (level.count + Self.childrenMax - 1) / Self.childrenMax
       var parents: [Child] = []
       for branch in 0..<branches {

@@ -2,33 +2,35 @@ public import Base
 import EtcdAPI
 import Protobuf
 
-/// The whole state at one point of the log: sealed segments by name, and everything else.
+/// The complete state at one log position: references to the sealed segments, and a manifest with
+/// everything else.
 ///
-/// Sealed segments never change, so each is written once and shared by all checkpoints that name
-/// it; a peer is sent the manifest and the segments that it lacks.
+/// Sealed segments are immutable, so each is written once and shared by all checkpoints that
+/// reference it. A peer is sent the manifest and the segments that it lacks.
 public struct Checkpoint: Hashable, Sendable {
-  /// In the order of the log.
+  /// The sealed segments, in log order.
   public let segments: [SegmentID]
   public let manifest: Bytes
 }
 
-/// The manifest's format, version 1. Integers are varints unless a width is named, widths are
-/// little-endian, runs of bytes stand behind their length.
+/// The checkpoint manifest. In its format, integers are varints unless a width is given,
+/// fixed-width integers are little-endian, and byte strings are length-prefixed.
 ///
-/// magic `KMAN` (4 bytes), version (1 byte), revision, compacted revision + 1, cluster
+/// Version 1: magic `KMAN` (4 bytes), version (1 byte), revision, compacted revision + 1, cluster
 /// milliseconds, wall milliseconds (8 bytes), next ordinal, revision of the certificate roles and
 /// their document, alarms (member, type), leases by id (id in 8 bytes, granted seconds, expiry),
 /// member attributes (member, record), sealed segments (first revision, length, checksum in 4
-/// bytes), the tail segment, CRC32C of all before (4 bytes). Lists stand behind their count.
+/// bytes), the tail segment, CRC32C of all preceding bytes (4 bytes). Lists are prefixed with their
+/// count.
 ///
-/// Version 2 has the roster behind the tail segment. It is written only where there is one, so a
-/// cluster whose members were never changed stays readable for the first release.
+/// Version 2 adds the member list after the tail segment. It is written only if there is a member
+/// list, so the first release can read a cluster whose membership never changed.
 ///
-/// Version 3 is written only where a segment has holes. Behind the tail segment it has a byte that
-/// says whether the roster follows, and then for each sealed segment a list of its holes, each as
-/// its distance in bytes from the one before.
+/// Version 3 is written only if a segment has holes. After the tail segment, one byte indicates
+/// whether the member list follows. Then each sealed segment has a list of its holes, each encoded
+/// as its distance in bytes from the previous one.
 ///
-/// Version 4 is version 3 followed by the `AuthStore`. It is written only once that was changed.
+/// Version 4 is version 3 followed by the `AuthStore`. It is written only after that has changed.
 struct KeySpaceManifest {
   static let magic: UInt32 = 0x4E41_4D4B  // "KMAN"
 
@@ -45,7 +47,7 @@ struct KeySpaceManifest {
   var attributes: [KeySpace.MemberAttributes] = []
   var memberList: MemberList?
   var segments: [SegmentID] = []
-  /// For each of the segments, this lists where its holes start.
+  /// The start offsets of the holes in each segment.
   var holes: [[UInt32]] = []
   var tail = Bytes()
 
@@ -207,7 +209,7 @@ struct KeySpaceManifest {
     }
   }
 
-  /// A number that is a positive Int64 with room to count on.
+  /// Reads a non-negative Int64 with headroom before overflow.
   private static func readRevision(_ reader: inout FormatReader) throws(KVFormatError) -> Int64 {
     let number = try reader.readVarint()
     guard number < 1 << 62 else { throw .outOfRange(number, offset: reader.offset) }
@@ -216,7 +218,8 @@ struct KeySpaceManifest {
 }
 
 extension KeySpace {
-  /// The state now. Cheap: the tail segment and the leases are copied, sealed segments are named.
+  /// Returns a checkpoint of the current state. It is cheap: only the tail segment and the leases
+  /// are copied.
   public func checkpoint() -> Checkpoint {
     var manifest = KeySpaceManifest()
     manifest.revision = revision
@@ -265,14 +268,14 @@ extension KeySpace {
   /// Sealed segments that are not read from mapped files yet.
   public var unmappedSegments: [SegmentID] { log.unmapped }
 
-  /// Reads a sealed segment from its file from now on: its memory comes back, and what is looked at
-  /// is in memory as long as the system likes. False, and nothing changes, where the state has no
-  /// such segment (any more) or the file does not hold it.
+  /// Switches a sealed segment to its mapped file, which frees its memory and leaves caching to the
+  /// kernel. Returns false, without changes, if the segment no longer exists or the file does not
+  /// match it.
   public mutating func map(_ id: SegmentID, to file: any MappedFile) -> Bool {
     guard let position = log.segmentIDs.firstIndex(of: id) else { return false }
     return log.map(position, to: file)
   }
 
-  /// Gives the pages of mapped segments that were looked at back to the system.
+  /// Releases the resident pages of mapped segments to the system.
   public func releaseMappedPages() { log.releasePages() }
 }

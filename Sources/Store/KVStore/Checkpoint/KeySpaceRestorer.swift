@@ -1,10 +1,10 @@
 public import Base
 import EtcdAPI
 
-/// Rebuilds a key space from a manifest and its segments, which may come from a peer: everything is
-/// checked and nothing traps.
+/// Rebuilds a key space from a manifest and its segments. They may come from a peer, so everything
+/// is validated and nothing traps.
 ///
-/// Give the segments that `next` asks for one after the other, then `finish`.
+/// Add each segment that `next` names, then call `finish`.
 public struct KeySpaceRestorer: ~Copyable {
   private let manifest: KeySpaceManifest
   private var space: KeySpace
@@ -49,7 +49,7 @@ public struct KeySpaceRestorer: ~Copyable {
     space.log.damage = replaced.log.damage
   }
 
-  /// The segments that a manifest names, in the order in which they are to be added.
+  /// Returns the segments that a manifest lists, in the order in which they must be added.
   public static func segments(of manifest: Bytes) throws(KVFormatError) -> [SegmentID] {
     try KeySpaceManifest(decoding: manifest).segments
   }
@@ -59,7 +59,7 @@ public struct KeySpaceRestorer: ~Copyable {
     try KeySpaceManifest(decoding: manifest).revision
   }
 
-  /// The segment that is to be added next; nil once all are.
+  /// The next segment to add, or nil if all were added.
   public var next: SegmentID? {
     added < manifest.segments.count ? manifest.segments[added] : nil
   }
@@ -88,7 +88,7 @@ public struct KeySpaceRestorer: ~Copyable {
     added += 1
   }
 
-  /// The state, once every segment was added.
+  /// Returns the state. All segments must have been added.
   public consuming func finish() throws(KVFormatError) -> KeySpace {
     precondition(next == nil, "a segment is missing")
     let memory = SegmentMemory(capacity: max(space.configuration.segmentBytes, manifest.tail.count))
@@ -110,7 +110,7 @@ public struct KeySpaceRestorer: ~Copyable {
     return space
   }
 
-  /// Checks the shape of every record before anything is made of it.
+  /// Validates every record of a segment before it is used.
   private mutating func read(
     _ memory: SegmentMemory, holes: [UInt32], isSealed: Bool
   ) throws(KVFormatError) -> LogSegment {
@@ -156,7 +156,7 @@ public struct KeySpaceRestorer: ~Copyable {
       && fields.version > 0 && fields.version <= record.main
   }
 
-  /// Records in order: each becomes its key's newest and replaces the one before.
+  /// Indexes the records in order. Each becomes its key's newest and supersedes the previous one.
   private mutating func index(_ segment: LogSegment) throws(KVFormatError) {
     for slot in 0..<segment.count {
       let record = segment.record(slot)

@@ -2,7 +2,7 @@ public import Base
 public import EtcdAPI
 
 extension KeySpace {
-  /// The cluster time until which a lease granted or renewed now is held.
+  /// Returns the expiry, in cluster time, of a lease that is granted or renewed now.
   func expiry(after seconds: Int64) -> UInt64 {
     let (milliseconds, overflow) = UInt64(max(0, seconds)).multipliedReportingOverflow(by: 1000)
     let (expiry, sumOverflow) = clusterMilliseconds.addingReportingOverflow(milliseconds)
@@ -17,7 +17,7 @@ extension KeySpace {
     try rejectIfCorrupt()
     try rejectIfFull()
     guard request.ttl <= RequestCheck.leaseTTLMax else { throw .leaseTTLTooLarge }
-    // 0 is no lease: the proposer has chosen an identifier.
+    // 0 is not a valid lease ID. The proposer must have assigned one.
     guard request.id != 0 else { throw .leaseNotFound }
     if lessor.contains(request.id) { throw .leaseExists }
     lessor.grant(request.id, seconds: request.ttl, expiry: expiry(after: request.ttl))
@@ -39,7 +39,7 @@ extension KeySpace {
     writer.writeHeader(revision)
   }
 
-  /// An unknown lease is answered with TTL 0, as etcd's keep-alive stream does.
+  /// For an unknown lease, responds with TTL 0, as etcd's keep-alive stream does.
   mutating func applyLeaseRenew(
     _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
@@ -59,10 +59,10 @@ extension KeySpace {
     writer.write(lease?.grantedSeconds ?? 0, field: 3)
   }
 
-  /// Ends the leases that are due by the batch's time, each in a revision of its own.
+  /// Expires the leases that are due at the batch's time, each in its own revision.
   ///
-  /// Strictly later than the expiry: cluster time is in whole milliseconds, and no lease may end
-  /// before its granted time.
+  /// The time must be strictly after the expiry, because cluster time is truncated to milliseconds
+  /// and no lease may expire early.
   mutating func expireLeases() {
     while let lease = lessor.nextExpired(before: clusterMilliseconds) {
       revoke(lease, WriteContext(main: revision + 1, user: Bytes()))
@@ -86,8 +86,8 @@ extension KeySpace {
 
   // MARK: Reads
 
-  /// Writes a LeaseTimeToLiveResponse. `clusterMilliseconds` is the cluster time now, as the leader
-  /// knows it; TTL -1 says that there is no such lease.
+  /// Writes a LeaseTimeToLiveResponse. `clusterMilliseconds` is the leader's current cluster time.
+  /// TTL -1 means that the lease does not exist.
   public func leaseTimeToLive(
     _ request: LeaseTimeToLiveRequest, identity: ClientIdentity?, clusterMilliseconds now: UInt64,
     header: ResponseHeader, into buffer: inout ByteBuffer
@@ -109,7 +109,7 @@ extension KeySpace {
     }
   }
 
-  /// Writes a LeaseLeasesResponse, by expiry.
+  /// Writes a LeaseLeasesResponse, sorted by expiry.
   public func leaseLeases(
     identity: ClientIdentity?, header: ResponseHeader, into buffer: inout ByteBuffer
   ) throws(KVError) {

@@ -1,22 +1,22 @@
 import Base
 
-/// One lease: how long it was granted for, when it ends, and the keys that end with it.
+/// A lease: its granted TTL, its expiry and its attached keys.
 struct Lease {
   let id: Int64
   let grantedSeconds: Int64
-  /// Cluster time at which it is still held; it ends at the first batch after.
+  /// The last cluster time at which the lease is valid. It expires with the first later batch.
   var expiry: UInt64
-  /// The expiry under which it stands in the queue; renewals move only `expiry`.
+  /// The expiry of its entry in the queue. Renewals change only `expiry`.
   var queuedExpiry: UInt64
   var keys: Set<Bytes> = []
   /// A range that contains every key. It does not shrink when a key is detached.
   var keyBounds: ClosedRange<Bytes>?
 
-  /// Never in the order of the set.
+  /// The keys in sorted order, since the set's order is not deterministic.
   var sortedKeys: [Bytes] { keys.sorted() }
 }
 
-/// All leases, in cluster time: milliseconds that the log carries.
+/// All leases. Times are in cluster milliseconds, which the log carries.
 struct Lessor {
   private var leases: [Int64: Lease] = [:]
   private var queue = Heap<QueueEntry>()
@@ -31,18 +31,18 @@ struct Lessor {
   }
 
   var count: Int { leases.count }
-  /// A lower bound of the least expiry: renewals since are not counted in.
+  /// A lower bound for the earliest expiry. It ignores renewals since queueing.
   var nextExpiry: UInt64? { queue.first?.expiry }
 
   subscript(id: Int64) -> Lease? { leases[id] }
   func contains(_ id: Int64) -> Bool { leases[id] != nil }
 
-  /// By expiry, then by identifier: etcd lists them so.
+  /// The leases sorted by expiry, then by ID, as etcd lists them.
   var sorted: [Lease] {
     leases.values.sorted { ($0.expiry, $0.id) < ($1.expiry, $1.id) }
   }
 
-  /// By identifier, for a checkpoint.
+  /// The leases sorted by ID, for a checkpoint.
   var records: [KeySpaceManifest.LeaseRecord] {
     leases.values.sorted { $0.id < $1.id }.map {
       KeySpaceManifest.LeaseRecord(id: $0.id, grantedSeconds: $0.grantedSeconds, expiry: $0.expiry)
@@ -55,7 +55,7 @@ struct Lessor {
     queue.insert(QueueEntry(expiry: expiry, id: id))
   }
 
-  /// Grants a lease, or gives one that exists other times, which may be shorter.
+  /// Grants a lease, or replaces the TTL and expiry of an existing one, even with shorter values.
   mutating func set(_ id: Int64, seconds: Int64, expiry: UInt64) {
     let old = leases.removeValue(forKey: id)
     grant(id, seconds: seconds, expiry: expiry)
@@ -75,14 +75,14 @@ struct Lessor {
     for lease in sorted { queue.insert(QueueEntry(expiry: lease.queuedExpiry, id: lease.id)) }
   }
 
-  /// The next lease that ended before `time`, least expiry first; it stays until it is removed.
+  /// Returns the lease with the earliest expiry before `time`. The caller must remove it.
   mutating func nextExpired(before time: UInt64) -> Lease? {
     while let due = queue.first, due.expiry < time {
       _ = queue.popFirst()
-      // A lease that was removed, or removed and granted anew, left this place behind.
+      // Skip the stale entry of a lease that was removed, or removed and granted again.
       guard var lease = leases[due.id], lease.queuedExpiry == due.expiry else { continue }
-      // A renewed one takes its new place even where it is due, too: the order must not depend on
-      // how long ago this member last looked, or restored its state.
+      // Requeue a renewed lease even if it is due, so that the order does not depend on when this
+      // member last checked or restored its state.
       if lease.expiry == due.expiry { return lease }
       lease.queuedExpiry = lease.expiry
       leases[due.id] = lease

@@ -1,8 +1,8 @@
 public import Base
 public import EtcdAPI
 
-/// A hash of the state in the making. It holds the log's segments as they were at its start, so
-/// writes and compactions go on beside it.
+/// An incremental hash of the state. It retains the log segments as of its start, so writes and
+/// compactions can continue concurrently.
 public struct IncrementalHash {
   private let segments: [LogSegment]
   private let compacted: Int64
@@ -12,7 +12,7 @@ public struct IncrementalHash {
   private let current: Int64
   /// The store's revision at the start.
   private let revision: Int64
-  /// For `Hash`, this holds what the state has beside its keys. It is nil for `HashKV`.
+  /// For `Hash`, the encoded state other than keys. Nil for `HashKV`.
   private let nonKeyState: Bytes?
   private var segment = 0
   fileprivate var checksum = CRC32C()
@@ -20,7 +20,7 @@ public struct IncrementalHash {
   fileprivate init(_ space: borrowing KeySpace, through: Int64, nonKeyState: Bytes?) {
     (segments, compacted, revision) = (space.log.segments, space.compacted, space.revision)
     (self.hashedRevisionMax, self.nonKeyState) = (through, nonKeyState)
-    // If no key exists any more, etcd hashes all that the compaction has kept.
+    // If no key exists, etcd hashes all records that the compaction retained.
     let all = KeyRange(key: Bytes([0]), rangeEnd: Bytes([0]))
     current =
       space.records(all, at: through, current: revision, limit: 1).isEmpty ? compacted : through
@@ -28,10 +28,10 @@ public struct IncrementalHash {
   }
 
   public var isFinished: Bool { segment == segments.count }
-  /// The result of `HashKV`, once the reading is finished.
+  /// The result of `HashKV`, once hashing is finished.
   public var value: UInt32 { checksum.value }
 
-  /// Hashes whole segments until it has looked at `bytesMax` bytes.
+  /// Hashes complete segments until at least `bytesMax` bytes were processed.
   public mutating func advance(bytesMax: Int) {
     var budget = bytesMax
     while budget > 0, !isFinished {
@@ -55,7 +55,7 @@ public struct IncrementalHash {
     }
   }
 
-  /// Writes the HashKVResponse or HashResponse of a finished reading.
+  /// Writes the HashKVResponse or HashResponse. Hashing must be finished.
   public func write(header: ResponseHeader, into buffer: inout ByteBuffer) {
     precondition(isFinished, "a hash is told once it is whole")
     var writer = ResponseWriter(header)
@@ -75,8 +75,8 @@ public struct IncrementalHash {
 }
 
 extension KeySpace {
-  /// Begins `HashKV`: etcd's checksum over the history up to a revision (0: now). It is equal on
-  /// all members, whatever each has physically removed.
+  /// Starts `HashKV`: etcd's checksum of the history up to a revision, or the current one for 0. It
+  /// is equal on all members, regardless of what each has physically removed.
   public func startHashKV(
     _ request: HashKVRequest, identity: ClientIdentity?
   ) throws(KVError) -> IncrementalHash {
@@ -84,15 +84,15 @@ extension KeySpace {
     return IncrementalHash(self, through: try hashedRevision(request.revision), nonKeyState: nil)
   }
 
-  /// Begins `HashKV` for a comparison between members. Returns nil if the revision is not stored.
+  /// Starts `HashKV` for a comparison between members. Returns nil if the revision is not stored.
   public func startHashKV(through: Int64) -> IncrementalHash? {
     through >= compacted && through <= revision
       ? IncrementalHash(self, through: through, nonKeyState: nil) : nil
   }
 
-  /// Begins `Hash`: a checksum over the whole state, with leases, alarms, roles and members; for
-  /// the administrator. As etcd's, it is only to be compared between members that have applied the
-  /// same.
+  /// Starts `Hash`: a checksum of the entire state, including leases, alarms, roles and members.
+  /// Requires the administrator role. As in etcd, it is comparable only between members that have
+  /// applied the same entries.
   public func startHash(identity: ClientIdentity?) throws(KVError) -> IncrementalHash {
     try authorize(.administrator, identity)
     var nonKeyState = KeySpaceManifest()
@@ -101,7 +101,7 @@ extension KeySpace {
     nonKeyState.certificateRolesRevision = certificateRolesRevision
     nonKeyState.certificateRoles = certificateRoles?.document ?? Bytes()
     nonKeyState.alarms = alarmMembers
-    // Not when they end: a renewal changes nothing that etcd keeps.
+    // Omit the expiries, because a renewal changes nothing that etcd persists.
     nonKeyState.leases = lessor.records.map {
       KeySpaceManifest.LeaseRecord(id: $0.id, grantedSeconds: $0.grantedSeconds, expiry: 0)
     }
@@ -110,7 +110,7 @@ extension KeySpace {
     return IncrementalHash(self, through: revision, nonKeyState: nonKeyState.encode())
   }
 
-  /// Returns the hash of `HashKV` in one go, with the revision that was hashed.
+  /// Computes the `HashKV` hash synchronously, and returns it with the hashed revision.
   public func hash(at revision: Int64) throws(KVError) -> (hash: UInt32, revision: Int64) {
     let through = try hashedRevision(revision)
     var hasher = IncrementalHash(self, through: through, nonKeyState: nil)

@@ -2,40 +2,39 @@ import Base
 public import EtcdAPI
 import Protobuf
 
-/// A range that is read over several turns, all at the revision at which it began.
+/// A range that is read incrementally, entirely at the revision at which it started.
 ///
-/// While it is open no compaction removes what it has yet to read: end it by reading to its end or
-/// by `abandonRange`.
+/// While it is open, compaction does not remove its unread records. End it by reading to the end or
+/// with `abandonRange`.
 public struct IncrementalRangeRead {
   let request: RangeRequest
   let range: KeyRange
   let revision: Int64
-  /// The first key that was not looked at; nil once there is no need to look further.
+  /// The first key not yet scanned, or nil if scanning is finished.
   fileprivate var next: Bytes?
-  /// How many keys were looked at.
   public fileprivate(set) var scannedKeyCount = 0
-  /// How many of them passed the filters.
+  /// The number of scanned keys that passed the filters.
   fileprivate var accepted = 0
-  /// The keys that were looked at are not all of the range.
+  /// Whether scanning stopped before the end of the range.
   fileprivate var isTruncated = false
   fileprivate var sorter: RangeSorter?
-  /// The response, which is whole once the reading is finished.
+  /// The response, which is complete once the read is finished.
   public fileprivate(set) var response: RangeResult
   public fileprivate(set) var isFinished = false
 
-  /// Sorting a key takes about as long as reading so many.
+  /// The cost of sorting one key, in equivalent key reads.
   fileprivate static let sortingCost = 4
 }
 
 extension KeySpace {
-  /// Returns about how many keys have to be looked at to answer a range.
+  /// Returns approximately how many keys must be scanned to serve a range.
   public func keysToRead(for request: RangeRequest) -> Int {
     let range = KeyRange(key: request.key, rangeEnd: request.rangeEnd)
     return min(request.readLimit, count(range, at: revision, current: revision))
   }
 
-  /// Begins to read the keys of a range, which was checked by `RequestCheck.range`. A single key
-  /// and a count need no steps: `range` answers those.
+  /// Starts reading a range that `RequestCheck.range` has validated. Single-key and count-only
+  /// requests use `range` instead.
   public mutating func startRange(
     _ request: RangeRequest, identity: ClientIdentity?, header: ResponseHeader
   ) throws(KVError) -> IncrementalRangeRead {
@@ -52,7 +51,7 @@ extension KeySpace {
       sorter: request.isSorted ? RangeSorter(request) : nil, response: response)
   }
 
-  /// Reads on over at most `keysMax` keys.
+  /// Continues reading for at most `keysMax` keys.
   public mutating func continueRange(_ rangeRead: inout IncrementalRangeRead, keysMax: Int) {
     precondition(!rangeRead.isFinished && keysMax > 0, "an open range is read in steps")
     let keys =
@@ -79,7 +78,7 @@ extension KeySpace {
     rangeRead.isFinished = true
   }
 
-  /// Looks at the next keys, and takes or sorts those that pass the filters.
+  /// Scans the next keys, and adds those that pass the filters to the response or the sorter.
   private func scan(_ rangeRead: inout IncrementalRangeRead, from next: Bytes, keys: Int) {
     let isNewest = rangeRead.revision == revision
     let (responseLimit, readLimit) = (rangeRead.request.responseLimit, rangeRead.request.readLimit)
@@ -105,7 +104,7 @@ extension KeySpace {
     rangeRead.next = hasMore ? tree.key(at: cursor) : nil
   }
 
-  /// Gives up a reading that is not finished.
+  /// Cancels an unfinished read.
   public mutating func abandonRange(_ rangeRead: IncrementalRangeRead) {
     guard !rangeRead.isFinished else { return }
     guard let pin = pinnedRevisions.firstIndex(of: rangeRead.revision) else {

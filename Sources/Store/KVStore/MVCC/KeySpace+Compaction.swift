@@ -1,32 +1,33 @@
 import Base
 import EtcdAPI
 
-/// A physical compaction that is under way, segment by segment in the order of the log.
+/// The progress of a physical compaction, which processes segments in log order.
 ///
-/// Each goes through three steps: its records are sifted; those that go become holes, or the others
-/// are copied to a new segment; keys whose last record was a deletion leave the index.
+/// Each segment takes three steps: its records are filtered; the dropped ones become holes, or the
+/// retained ones are copied to a new segment; and keys whose last record was a deletion are removed
+/// from the index.
 struct CompactionProgress {
   let target: Int64
-  /// Every hole is to be closed, because a client has asked for a defragmentation.
+  /// Whether all holes must be removed, because a client requested a defragmentation.
   var removesHoles = false
-  /// The first ordinal of the next segment to look at.
+  /// The first ordinal of the next segment to process.
   var next: UInt64 = 0
   var scan: SegmentScan?
   var cleanup: IndexCleanup?
 
-  /// The progress of a compaction through one segment, with the records kept so far.
+  /// The progress of a compaction through one segment, with the records retained so far.
   struct SegmentScan {
-    /// The log's sealed segments do not move while one is sifted.
+    /// The segment's index. Sealed segments do not move during a scan.
     let position: Int
     var slot = 0
     var retained: [Int] = []
     var retainedBytes = 0
-    /// The deletions that go, and are their keys' last records.
+    /// The dropped deletions that are their keys' last records.
     var deleted: [LogRecord] = []
   }
 
-  /// Deletions that are gone from the log and not yet from the index, in segments that are kept for
-  /// their keys only.
+  /// Deletions that were removed from the log but not yet from the index. Their old segments are
+  /// retained only to read the keys.
   struct IndexCleanup {
     let records: [LogRecord]
     var done = 0
@@ -34,7 +35,7 @@ struct CompactionProgress {
 }
 
 extension KeySpace {
-  /// Compacts logically at once; the memory comes back in slices.
+  /// Compacts logically right away. The memory is reclaimed incrementally.
   mutating func applyCompact(
     _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
@@ -50,37 +51,38 @@ extension KeySpace {
     writer.writeHeader(revision)
   }
 
-  /// Begins at the log's start. What the compaction before has left undone is done too.
+  /// Starts from the beginning of the log, which also covers the unfinished work of a previous
+  /// compaction.
   mutating func startCompaction() {
     compaction = CompactionProgress(
       target: compacted, removesHoles: compaction?.removesHoles ?? false,
       cleanup: compaction?.cleanup)
   }
 
-  /// Begins to rewrite the segments that have holes, at this member alone; for the administrator.
-  /// It has ended once `hasPendingCompaction` is false.
+  /// Starts rewriting the segments that have holes, on this member only. Requires the administrator
+  /// role. It is finished when `hasPendingCompaction` is false.
   public mutating func startDefragmentation(identity: ClientIdentity?) throws(KVError) {
     try authorize(.administrator, identity)
     startCompaction()
     compaction?.removesHoles = true
   }
 
-  /// Whether a compaction has not yet given back all that it can.
+  /// Whether a compaction still has memory to reclaim.
   public var hasPendingCompaction: Bool { compaction != nil }
 
-  /// Whether `compactSlice` can do something now. It waits for `pumpWatches` to tell synced watches
-  /// of what it would remove, and for ranges that are being read at older revisions.
+  /// Whether `compactSlice` can make progress now. It waits until `pumpWatches` has sent the
+  /// affected events to synced watches, and until range reads at older revisions have finished.
   public var isCompacting: Bool {
     guard let compaction else { return false }
     let areWatchersNotified = hub.position >= compaction.target || hub.count == 0
     return areWatchersNotified && pinnedRevisions.allSatisfy { $0 >= compaction.target }
   }
 
-  /// Removes what the last compaction left behind, looking at about `bytesMax` bytes. Changes
-  /// nothing that a read, a watch or a hash can see.
+  /// Physically removes compacted records, processing about `bytesMax` bytes. This is not visible
+  /// to reads, watches or hashes.
   ///
-  /// With `leavesHoles` a segment is rewritten only once a quarter of it is stale. Its checkpoints
-  /// then need a program that knows format 3 of the log.
+  /// With `leavesHoles`, a segment is rewritten only once a quarter of it is stale. Its checkpoints
+  /// then require a binary that supports log format 3.
   public mutating func compactSlice(bytesMax: Int, leavesHoles: Bool = false) {
     var budget = bytesMax
     guard isCompacting, var progress = compaction else { return }
@@ -102,7 +104,7 @@ extension KeySpace {
     compaction = progress
   }
 
-  /// Chooses the next segment that may have something to lose; false: there is none.
+  /// Selects the next segment that may have records to remove. Returns false if there is none.
   private func startNextSegment(_ progress: inout CompactionProgress) -> Bool {
     let start = partition(log.tail) { log.segments[$0].firstOrdinal < progress.next }
     for position in start..<log.tail {
@@ -141,7 +143,7 @@ extension KeySpace {
     }
   }
 
-  /// Takes out of a segment what was not kept.
+  /// Removes the records that were not retained from a segment.
   private mutating func finish(
     _ scan: CompactionProgress.SegmentScan, _ progress: inout CompactionProgress, leavesHoles: Bool
   ) {
@@ -161,7 +163,8 @@ extension KeySpace {
 
   private mutating func rewrite(_ scan: CompactionProgress.SegmentScan) {
     let position = scan.position
-    // Small neighbours become one segment, so that their number follows the data.
+    // Merge with a small preceding segment, so that the number of segments stays proportional to
+    // the data.
     let isAfterSmall = position > 0 && log.segments[position - 1].bytes < log.segmentBytes / 4
     let before = isAfterSmall ? log.segments[position - 1] : nil
     var copy = LogSegment(capacity: (before?.bytes ?? LogSegment.headerBytes) + scan.retainedBytes)
@@ -178,7 +181,7 @@ extension KeySpace {
       // Finding and removing costs about as much as copying this many bytes.
       budget -= 1024
       let key = record.key
-      // A key that was put again since stays.
+      // A key that was put again since then remains.
       if tree.find(key) == record.ordinal | KeyTree.uncounted { _ = tree.remove(key) }
     }
     progress.cleanup = cleanup.done < cleanup.records.count ? cleanup : nil

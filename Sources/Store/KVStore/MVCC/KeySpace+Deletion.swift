@@ -1,14 +1,14 @@
 import Base
 import EtcdAPI
 
-/// The deletion of a range of keys, which may take several steps. All go in one revision.
+/// The deletion of a key range, which may take several steps but creates one revision.
 struct RangeDeletion {
   let request: DeleteRangeRequest
   var write: WriteContext
-  /// The first key that was not looked at; nil once there is none.
+  /// The first key not yet processed, or nil if none remains.
   fileprivate var next: Bytes?
   fileprivate var count = 0
-  /// The deleted values, where the client waits for them.
+  /// The deleted records, if the client requested previous values.
   fileprivate var previous: [LogRecord] = []
 
   init(_ request: DeleteRangeRequest, in write: WriteContext) {
@@ -17,8 +17,7 @@ struct RangeDeletion {
 }
 
 extension KeySpace {
-  /// Deletes at most `keysMax` further keys. Once none is left, it writes the response and returns
-  /// true.
+  /// Deletes at most `keysMax` more keys. When none remains, writes the response and returns true.
   mutating func advance(
     _ deletion: inout RangeDeletion, keysMax: Int, _ writer: inout ResponseWriter,
     _ form: ResponseWriter.HeaderForm
@@ -39,7 +38,7 @@ extension KeySpace {
     return true
   }
 
-  /// Returns the index values of the next keys that exist, and moves on behind them.
+  /// Returns the index values of the next live keys, and advances past them.
   private func nextValues(of deletion: inout RangeDeletion, keysMax: Int) -> [UInt64] {
     guard let start = deletion.next.take() else { return [] }
     let range = KeyRange(key: start, rangeEnd: deletion.request.rangeEnd)
@@ -55,7 +54,7 @@ extension KeySpace {
     return values
   }
 
-  /// Deletes the key whose newest record this is.
+  /// Deletes a key, given its newest record.
   mutating func delete(_ record: LogRecord, _ write: inout WriteContext) {
     let key = record.key
     let ordinal = log.nextOrdinal

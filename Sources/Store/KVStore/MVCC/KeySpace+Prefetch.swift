@@ -1,24 +1,25 @@
 public import Base
 
-/// Requests for single keys mostly wait for memory. Looking at several of them ahead of time lets
-/// them wait together, and changes no answer.
+/// Single-key requests are dominated by memory latency. Prefetching several keys overlaps their
+/// cache misses, and does not change any response.
 extension KeySpace {
-  /// So many keys are looked at together.
+  /// The number of keys that are prefetched together.
   public static let prefetchedKeysMax = 32
 
-  /// Prepares for reading these keys with their values.
+  /// Prefetches these keys and their values.
   public mutating func prefetch(_ keys: [Bytes]) {
     prefetch(keys, isForWrites: false)
   }
 
-  /// Prepares for decoding a batch, which would else wait for each command's first bytes in turn.
+  /// Prefetches an encoded batch. Decoding would otherwise stall on the first bytes of each
+  /// command.
   public mutating func prefetch(batch bytes: Bytes) {
     for offset in stride(from: 0, to: min(bytes.count, 256 << 10), by: 64) {
       prefetcher.consume(Int64(bytes[offset]))
     }
   }
 
-  /// Prepares for the puts among some commands, which read the fields of their keys' last records.
+  /// Prefetches for the puts among the commands, which read their keys' last records.
   mutating func prefetchPuts(of commands: ArraySlice<KVCommand>) {
     guard commands.count >= Self.prefetchedKeysMin else { return }
     var keys: [Bytes] = []
@@ -29,7 +30,7 @@ extension KeySpace {
         // Encoders write the key first, as field 1.
         if try reader.readUInt8() == 0x0A { keys.append(try reader.readPrefixed()) }
       } catch {
-        // It is refused when its turn comes.
+        // The command is rejected when it is applied.
       }
     }
     prefetch(keys, isForWrites: true)

@@ -2,16 +2,16 @@ import Base
 import EtcdAPI
 
 extension KeySpace {
-  /// The revision at which a range reads, where `current` is the newest that it may see.
+  /// Returns the revision at which a range reads. `current` is the newest visible revision.
   func readRevision(_ request: RangeRequest, current: Int64) throws(KVError) -> Int64 {
     guard request.revision > 0 else { return current }
     if request.revision > current { throw .futureRevision }
-    // At the compacted revision itself the state is still whole.
+    // The state at the compacted revision itself is still complete.
     if request.revision < compacted { throw .compacted }
     return request.revision
   }
 
-  /// Writes a RangeResponse straight from the log. `readRevision` was asked before.
+  /// Writes a RangeResponse directly from the log. The caller must have validated `readRevision`.
   func writeRange(
     _ request: RangeRequest, at readRevision: Int64, current: Int64, _ writer: inout ResponseWriter,
     _ form: ResponseWriter.HeaderForm
@@ -51,7 +51,7 @@ extension KeySpace {
     writer.write(Int64(count), field: 4)
   }
 
-  /// The newest records at `revision` of the keys in a range, in key order, at most `limit`.
+  /// Returns the newest records at `revision` of at most `limit` keys in a range, in key order.
   func records(
     _ range: KeyRange, at revision: Int64, current: Int64, limit: Int
   ) -> [LogRecord] {
@@ -76,16 +76,16 @@ extension KeySpace {
     return records
   }
 
-  /// The newest record at `revision` of one key, nil where it was not there.
+  /// Returns a key's newest record at `revision`, or nil if the key did not exist.
   func record(of key: Bytes, at revision: Int64) -> LogRecord? {
     guard let value = tree.find(key) else { return nil }
     return log.record(from: value & ~KeyTree.uncounted, at: revision)
   }
 
-  /// How many keys of a range there were at `revision`.
+  /// Returns the number of keys in a range at `revision`.
   ///
-  /// Now: O(log n), by order statistics. Before: from now backwards over the changes since, where
-  /// they are few against the keys.
+  /// At the current revision, this is O(log n) using order statistics. For an earlier revision, it
+  /// corrects the current count by the later changes, if they are few compared to the keys.
   func count(_ range: KeyRange, at revision: Int64, current: Int64) -> Int {
     if range.isSingle { return record(of: range.start, at: revision) == nil ? 0 : 1 }
     let now = tree.counted(from: range.start, to: range.end)
@@ -97,7 +97,8 @@ extension KeySpace {
     return now + countChange(range, from: since, at: revision)
   }
 
-  /// Keys that existed at `revision` less those that exist now, over the keys changed since.
+  /// Returns the number of keys at `revision` minus the current number, by scanning the later
+  /// changes.
   private func countChange(_ range: KeyRange, from since: UInt64, at revision: Int64) -> Int {
     var change = 0
     guard var location = log.locate(atOrAfter: since) else { return 0 }
@@ -109,7 +110,7 @@ extension KeySpace {
         let key = record.key
         guard range.contains(key) else { continue }
         let previous = log.record(record.previous)
-        // Only a key's first change since then tells what was before.
+        // Only a key's first change after the revision reveals its earlier state.
         if let previous, previous.main > revision { continue }
         if let previous, !previous.isTombstone { change += 1 }
         if let value = tree.find(key), value & KeyTree.uncounted == 0 { change -= 1 }

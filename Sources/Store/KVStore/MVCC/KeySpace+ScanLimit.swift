@@ -10,7 +10,7 @@ extension KeySpace {
   static let fullScansMax = 8
 
   /// Throws if the ranges of all branches together exceed the limit. It is called before a request
-  /// is proposed, so members of different releases still apply the log alike.
+  /// is proposed, so members of different releases still apply the log identically.
   public func checkScans(of request: TxnRequest) throws(KVError) {
     var scans: [Scan] = []
     request.collectScans(into: &scans)

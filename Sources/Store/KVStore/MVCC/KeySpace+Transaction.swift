@@ -1,13 +1,13 @@
 import Base
 import EtcdAPI
 
-/// A Txn whose compares were evaluated: which branch runs, nested ones included.
+/// The branches that a Txn and its nested Txns take, after evaluating their compares.
 ///
 /// All compares see the state before the Txn (etcd compareToPath).
 struct TransactionPath {
   let succeeded: Bool
   let operations: [RequestOp]
-  /// Of the nested Txns among `operations`, in order.
+  /// The paths of the nested Txns among `operations`, in order.
   var nested: [TransactionPath] = []
 }
 
@@ -22,7 +22,7 @@ extension KeySpace {
     return path
   }
 
-  /// Everything that could fail, before anything is done: a Txn happens wholly or not at all.
+  /// Checks everything that could fail before any operation runs, so that a Txn is atomic.
   func precheck(_ path: TransactionPath) throws(KVError) {
     var nested = path.nested.makeIterator()
     for operation in path.operations {
@@ -30,7 +30,7 @@ extension KeySpace {
       case .range(let request):
         try RequestCheck.check(request)
         _ = try readRevision(request, current: revision)
-        // Only within a Txn does etcd hold a revision below zero against the compaction.
+        // etcd compares a negative revision with the compacted revision only within a Txn.
         if request.revision != 0, request.revision < compacted { throw .compacted }
       case .put(let request):
         try RequestCheck.check(request)
@@ -46,8 +46,8 @@ extension KeySpace {
     _ path: TransactionPath, _ write: inout WriteContext, _ writer: inout ResponseWriter,
     isNested: Bool = false
   ) {
-    // The outer header has the revision after the Txn, which is known once it ran: a Txn of which
-    // some operation writes has a fixed one.
+    // The outer header has the revision after the Txn. It is known in advance, since it depends
+    // only on whether any operation writes.
     let willWrite = isNested || willChangeState(path)
     writer.writeHeader(willWrite ? write.main : revision, isNested ? .empty : .full)
     writer.write(path.succeeded, field: 2)
@@ -81,8 +81,8 @@ extension KeySpace {
     }
   }
 
-  /// Whether running the path changes anything: puts do, deletions where something is there to
-  /// delete before the Txn (what it puts itself it cannot delete).
+  /// Whether running the path changes anything: it has a put, or a deletion of keys that exist
+  /// before the Txn. A Txn cannot delete its own puts.
   private func willChangeState(_ path: TransactionPath) -> Bool {
     var nested = path.nested.makeIterator()
     for operation in path.operations {
@@ -98,7 +98,7 @@ extension KeySpace {
     return false
   }
 
-  /// The same for a Txn that only reads.
+  /// Runs a read-only Txn.
   func read(_ path: TransactionPath, _ writer: inout ResponseWriter, isNested: Bool = false) {
     writer.writeHeader(revision, isNested ? .empty : .full)
     writer.write(path.succeeded, field: 2)
@@ -123,8 +123,8 @@ extension KeySpace {
 
   // MARK: Compares
 
-  /// etcd applyCompare: every key of the range must satisfy it; where there is none, a key whose
-  /// numbers are all zero, and no value compares to a missing one.
+  /// Evaluates a compare like etcd's applyCompare: every key in the range must satisfy it. An empty
+  /// range counts as one key with all numbers zero, and fails any value comparison.
   private func holds(_ compare: Compare) -> Bool {
     let range = KeyRange(key: compare.key, rangeEnd: compare.rangeEnd)
     if range.isSingle { return compare.holds(record(of: range.start, at: revision)) }
@@ -157,8 +157,9 @@ extension Compare {
     }
   }
 
-  /// Negative, zero or positive as the record's field is less than, equal to or greater than what
-  /// the request gives. A union of another target counts as zero (etcd compareKV).
+  /// Returns a negative, zero or positive number if the record's field is less than, equal to or
+  /// greater than the request's value. A union value of another target counts as zero (etcd
+  /// compareKV).
   private func order(of record: LogRecord?) -> Int {
     let fields = record?.knownFields ?? LogRecord.Fields()
     var expected: Int64 = 0

@@ -1,7 +1,7 @@
 import Base
 import EtcdAPI
 
-/// One request's writes: they share a main revision and count up the sub revision.
+/// The writes of one request. They share a main revision and increment the sub revision.
 struct WriteContext {
   let main: Int64
   let user: Bytes
@@ -13,8 +13,8 @@ extension KeySpace {
     WriteContext(main: revision + 1, user: writerName(command.identity))
   }
 
-  /// Begins a transaction, which can name its client. Only an API server can also name a user,
-  /// unless the store has no access control.
+  /// Starts a transaction's write, recording its client name. Only an API server can also name a
+  /// user, unless the store has no access control.
   ///
   /// Earlier releases ignore both names. Hashes leave them out, so such members still agree.
   func startWrite(_ command: KVCommand, _ request: TxnRequest) -> WriteContext {
@@ -29,17 +29,17 @@ extension KeySpace {
 
   private static let apiServerRole: Bytes = "apiserver"
 
-  /// A request that wrote nothing keeps the revision.
+  /// Advances the revision, unless the request wrote nothing.
   mutating func commit(_ write: WriteContext) {
     if write.sub > 0 { revision = write.main }
   }
 
-  /// What reads see in the middle of a write.
+  /// Returns the revision that reads see during a write.
   func visibleRevision(_ write: WriteContext) -> Int64 {
     write.sub > 0 ? write.main : revision
   }
 
-  /// Whether a put can be carried out; checked for all of a Txn before any of it is.
+  /// Checks that a put can be applied. All puts of a Txn are checked before any is applied.
   func precheck(_ request: PutRequest) throws(KVError) {
     if request.ignoreValue || request.ignoreLease {
       guard let value = tree.find(request.key), value & KeyTree.uncounted == 0 else {

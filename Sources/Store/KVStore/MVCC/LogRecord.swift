@@ -45,7 +45,7 @@ struct LogRecord {
   var key: Bytes { memory.bytes(keyRange) }
   var user: Bytes { memory.bytes(body.upperBound..<range.upperBound) }
 
-  /// The body's fields behind the key; nil where the body is no KeyValue as `append` writes it.
+  /// The body's fields after the key, or nil if the body is not a KeyValue as `append` writes it.
   ///
   /// Each field has a variable of its own: with one `Fields` that a loop fills, Swift 6.3.1 lost
   /// the last field's store in release builds (`a key moves to the lease of its last put` caught
@@ -90,13 +90,13 @@ struct LogRecord {
     var modRevision: Int64 = 0
     var version: Int64 = 0
     var lease: Int64 = 0
-    /// The value's bytes.
+    /// The range of the value's bytes.
     var value: Range<Int> = 0..<0
-    /// The value with its tag and length; empty where the value is.
+    /// The range of the value including its tag and length; empty if the value is empty.
     var valueField: Range<Int> = 0..<0
   }
 
-  /// The fields of a record that was written here or checked on arrival.
+  /// The fields of a record that was written locally or validated on arrival.
   var knownFields: Fields {
     guard let fields else { preconditionFailure("a stored record lost its shape") }
     return fields
@@ -117,8 +117,8 @@ struct LogRecord {
     return nil
   }
 
-  /// Whether a compaction up to `compacted` keeps this record: it is the newest of its key at that
-  /// revision and no deletion, or it is not older than that revision.
+  /// Whether a compaction up to `compacted` retains this record: it is its key's newest at that
+  /// revision and not a deletion, or it is not older than that revision.
   func isRetained(superseded: Int64, at compacted: Int64) -> Bool {
     main >= compacted || (!isTombstone && (superseded == 0 || superseded > compacted))
   }
@@ -137,7 +137,7 @@ struct LogRecord {
     if buffer.checksum(of: start..<buffer.count) != checksums.body { source.reportDamage() }
   }
 
-  /// The same without the value (keys_only).
+  /// Writes the KeyValue without its value (keys_only).
   func writeWithoutValue(into buffer: inout ByteBuffer, field: UInt8) {
     let body = self.body
     let value = knownFields.valueField
@@ -148,14 +148,14 @@ struct LogRecord {
   }
 }
 
-/// What `RevisionLog.append` is told about one change.
+/// One change to pass to `RevisionLog.append`.
 struct LogChange {
   let main: Int64
   let sub: Int
   let key: Bytes
   /// The ordinal of the key's previous record; 0 for none.
   let previous: UInt64
-  /// nil: a deletion.
+  /// The new value, or nil for a deletion.
   let put: Put?
 
   struct Put {
@@ -165,7 +165,7 @@ struct LogChange {
     let lease: Int64
   }
 
-  /// Bytes of the encoded KeyValue; zero fields are left out, as protobuf does.
+  /// The size of the encoded KeyValue. Zero fields are omitted, as in protobuf.
   var bodyLength: Int {
     var length = 1 + varintLength(UInt64(key.count)) + key.count + Self.length(main)
     if let put {

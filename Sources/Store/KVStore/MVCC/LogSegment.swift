@@ -1,10 +1,11 @@
 public import Base
 
-/// Names a sealed segment by its content, so that equal segments are one file everywhere.
+/// Identifies a sealed segment by its content, so that equal segments have the same file name on
+/// every member.
 public struct SegmentID: Hashable, Comparable, Sendable {
   /// The main revision of its first record.
   public let firstRevision: Int64
-  /// Bytes.
+  /// The length in bytes.
   public let length: UInt64
   /// CRC32C of the whole segment.
   public let checksum: UInt32
@@ -32,32 +33,32 @@ public struct SegmentID: Hashable, Comparable, Sendable {
   }
 }
 
-/// A run of the revision log: consecutive records, and where each starts.
+/// A segment of the revision log: consecutive records and their offsets.
 ///
 /// Format, version 1: magic `KSEG`, version (1 byte), three zero bytes, then records.
 ///
-/// A sealed segment may have holes: records that a compaction has removed, and whose bytes stay so
-/// that the file need not be written again. A checkpoint's manifest lists them.
+/// A sealed segment may have holes: records that a compaction has removed, but whose bytes remain
+/// so that the file need not be rewritten. A checkpoint's manifest lists them.
 struct LogSegment {
   static let magic: UInt32 = 0x4745_534B  // "KSEG"
   static let version: UInt8 = 1
   static let headerBytes = 8
 
   private(set) var memory: SegmentMemory
-  /// Where each record starts, in order.
+  /// The offset of each record, in order.
   private(set) var offsets: [UInt32] = []
-  /// The records' ordinals where they are not consecutive (after a compaction).
+  /// The records' ordinals if they are not consecutive, as after a compaction. Otherwise empty.
   private var ordinals: [UInt64] = []
-  /// The main revision that replaced each record; 0: it is its key's newest.
+  /// The main revision that superseded each record, or 0 if it is its key's newest.
   private(set) var superseded: [Int64] = []
   private(set) var firstOrdinal: UInt64 = 0
   private(set) var lastOrdinal: UInt64 = 0
   private(set) var firstRevision: Int64 = 0
   private(set) var lastRevision: Int64 = 0
-  /// Bytes of records that were replaced.
+  /// The total size of the superseded records.
   private(set) var supersededBytes = 0
   private(set) var tombstoneCount = 0
-  /// Where each hole starts, in order.
+  /// The offset of each hole, in order.
   private(set) var holes: [UInt32] = []
   private var holeBytes = 0
   private var checksum = CRC32C()
@@ -73,8 +74,8 @@ struct LogSegment {
     for _ in 0..<3 { memory.append(0) }
   }
 
-  /// Takes the bytes of a whole segment, of which each record is still to be noted. A sealed one
-  /// has its identity and needs no checksum again.
+  /// Wraps the bytes of an existing segment. The caller must then register each record. A sealed
+  /// segment already has its ID and needs no new checksum.
   init(_ memory: SegmentMemory, isSealed: Bool) {
     self.memory = memory
     if isSealed { checksummed = memory.count }
@@ -97,7 +98,7 @@ struct LogSegment {
     ordinals.isEmpty ? firstOrdinal + UInt64(slot) : ordinals[slot]
   }
 
-  /// The slot of the record with this ordinal; nil where a compaction took it.
+  /// Returns the slot of the record with this ordinal, or nil if it was compacted.
   func slot(of ordinal: UInt64) -> Int? {
     guard !isEmpty, ordinal >= firstOrdinal, ordinal <= lastOrdinal else { return nil }
     if ordinals.isEmpty { return Int(ordinal - firstOrdinal) }
@@ -105,7 +106,7 @@ struct LogSegment {
     return slot < count && ordinals[slot] == ordinal ? slot : nil
   }
 
-  /// The first slot whose ordinal is not less; `count` where there is none.
+  /// Returns the first slot with at least this ordinal, or `count` if there is none.
   func slot(atOrAfter ordinal: UInt64) -> Int {
     if ordinals.isEmpty {
       return ordinal <= firstOrdinal ? 0 : min(count, Int(clamping: ordinal - firstOrdinal))
@@ -113,7 +114,7 @@ struct LogSegment {
     return partition(count) { ordinals[$0] < ordinal }
   }
 
-  /// The first slot whose main revision is not less; `count` where there is none.
+  /// Returns the first slot with at least this main revision, or `count` if there is none.
   func slot(atOrAfterRevision revision: Int64) -> Int {
     partition(count) { record($0).main < revision }
   }
@@ -123,7 +124,7 @@ struct LogSegment {
     superseded[slot] = revision
   }
 
-  /// Notes a record that was just written behind the others.
+  /// Registers a record that was just appended.
   mutating func registerRecord(at offset: Int, superseded replaced: Int64) {
     let record = LogRecord(memory: memory, offset: offset)
     let ordinal = record.ordinal
@@ -145,18 +146,18 @@ struct LogSegment {
     superseded.append(replaced)
     if replaced != 0 { supersededBytes += record.length }
     if record.isTombstone { tombstoneCount += 1 }
-    // In steps, so that sealing a segment does not stall.
+    // Update the checksum incrementally, so that sealing a segment does not stall.
     if memory.count - checksummed >= 1 << 16 { updateChecksum() }
   }
 
-  /// Notes a record that is to be passed over.
+  /// Registers a record as a hole.
   mutating func registerHole(at offset: Int) {
     holes.append(UInt32(offset))
     holeBytes += LogRecord(memory: memory, offset: offset).length
   }
 
-  /// Returns this sealed segment with holes in place of all records but those in `slots`, which
-  /// ascend.
+  /// Returns this sealed segment with all records turned into holes, except those in the ascending
+  /// `slots`.
   func retaining(_ slots: [Int]) -> LogSegment {
     var filtered = LogSegment(memory, isSealed: true)
     (filtered.holes, filtered.holeBytes) = (holes, holeBytes)
@@ -178,14 +179,14 @@ struct LogSegment {
     return filtered
   }
 
-  /// The identity of a segment that will not change any more.
+  /// Finalizes the checksum and returns the segment's ID.
   mutating func seal() -> SegmentID {
     updateChecksum()
     return SegmentID(
       firstRevision: firstRevision, length: UInt64(memory.count), checksum: checksum.value)
   }
 
-  /// The same bytes, from now on in a file.
+  /// Switches to a mapped file with the same bytes.
   mutating func move(to file: SegmentMemory, source: SegmentSource) {
     precondition(file.count == memory.count, "a segment's file has all of its bytes")
     recordChecksums = (0..<count).map { record($0).computeChecksums() }
@@ -197,7 +198,7 @@ struct LogSegment {
     checksummed = memory.count
   }
 
-  /// Copies a record of another segment behind the others.
+  /// Appends a copy of another segment's record.
   mutating func copy(_ slot: Int, of other: LogSegment) {
     let (start, record) = (memory.count, other.record(slot))
     guard record.memory === other.memory else { return }
@@ -211,7 +212,8 @@ struct LogSegment {
   }
 }
 
-/// The first index in 0..<count for which `isBefore` is false; it is true exactly before it.
+/// Returns the first index in 0..<count for which `isBefore` is false, by binary search. `isBefore`
+/// must be true for exactly the earlier indices.
 func partition(_ count: Int, _ isBefore: (Int) -> Bool) -> Int {
   var low = 0
   var high = count

@@ -1,20 +1,21 @@
 public import Base
 
-/// A RangeResponse whose length is known, and whose bytes are written when they can be sent.
+/// A RangeResponse of known length that is encoded incrementally, as it can be sent.
 ///
-/// It refers to the records of the log, and so takes 32 bytes for each key, however long the values
-/// are. Writes and compactions do not change it.
+/// It references the log's records, and so uses 32 bytes per key regardless of the value size.
+/// Writes and compactions do not change it.
 public struct RangeResult {
-  /// The header, which stands before the keys.
+  /// The encoded header, which precedes the keys.
   var head = Bytes()
-  /// The fields `more` and `count`, which stand behind them.
+  /// The encoded fields `more` and `count`, which follow the keys.
   var tail = Bytes()
   private let isKeysOnly: Bool
-  /// A million records in one array would hold a turn up whenever it grows, and when it is freed.
+  /// Stored in blocks, because growing or freeing an array of a million records would stall the
+  /// event loop.
   private var fullBlocks = Deque<[LogRecord]>()
   private var lastBlock: [LogRecord] = []
   private var recordBytes = 0
-  /// How many records of the first block are written.
+  /// The number of records of the first block that were written.
   private var recordsWritten = 0
   private var isStarted = false
   /// Whether the last byte was written.
@@ -29,7 +30,7 @@ public struct RangeResult {
   /// The length of the whole message in bytes.
   public var byteCount: Int { head.count + recordBytes + tail.count }
 
-  /// Moves the header behind the keys, because RangeStream has it in its last message.
+  /// Moves the header after the keys, because RangeStream sends it in its last message.
   public mutating func moveHeaderToEnd() {
     (head, tail) = (Bytes(), Bytes(joining: [head, tail]))
   }
@@ -45,8 +46,8 @@ public struct RangeResult {
     lastBlock.append(record)
   }
 
-  /// Writes the next part of the message: as many whole keys as fit into `bytesMax`, but at least
-  /// one.
+  /// Writes the next part of the message: as many complete keys as fit into `bytesMax`, but at
+  /// least one.
   public mutating func write(bytesMax: Int = .max, into buffer: inout ByteBuffer) {
     precondition(!isWritten, "an answer ends once")
     buffer.reserve(min(bytesMax, byteCount))

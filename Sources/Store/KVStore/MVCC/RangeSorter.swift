@@ -1,23 +1,23 @@
 import Base
 import EtcdAPI
 
-/// Sorts the records of a range a few at a time, and keeps no more of them than the limit lets out.
+/// Sorts the records of a range incrementally, retaining no more than the request's limit.
 ///
 ///     add, add, ... --> next, next, ... (nil while it still sorts)
 ///
-/// Records that tie keep the order of their keys, which etcd leaves open.
+/// Ties stay in key order, which etcd leaves unspecified.
 struct RangeSorter {
   private let request: RangeRequest
-  /// The first of the heap is the one that comes last in the answer.
+  /// The top of the heap is the record that comes last in the response.
   private var heap = Heap<Item>()
-  /// Holds the records that were taken out of the heap, in the reverse of the answer's order.
+  /// The records removed from the heap, in reverse response order.
   private var reversed: [LogRecord] = []
-  /// How many records were added.
+  /// The number of records added.
   private(set) var count = 0
 
   private struct Item: Comparable {
     let record: LogRecord
-    /// The number that it is sorted by, or the place of its value.
+    /// The sort key: a number, or the range of the record's value.
     var number: Int64 = 0
     var value: Range<Int>?
     let position: Int
@@ -25,7 +25,7 @@ struct RangeSorter {
 
     static func == (left: Item, right: Item) -> Bool { left.position == right.position }
 
-    /// Whether `left` comes later in the answer.
+    /// Whether `left` comes later in the response.
     static func < (left: Item, right: Item) -> Bool {
       var order = left.number == right.number ? 0 : left.number < right.number ? -1 : 1
       if let own = left.value, let other = right.value {
@@ -41,7 +41,7 @@ struct RangeSorter {
 
   var isEmpty: Bool { heap.isEmpty && reversed.isEmpty }
 
-  /// Takes the next record in the order of keys.
+  /// Adds the next record, in key order.
   mutating func add(_ record: LogRecord) {
     var item = Item(record: record, position: count, isDescending: request.sortOrder == .descend)
     count += 1
@@ -62,7 +62,7 @@ struct RangeSorter {
     heap.insert(item)
   }
 
-  /// Takes one step, and returns the answer's next record once all are in order.
+  /// Performs one sorting step. Returns the response's next record once all are sorted.
   mutating func next() -> LogRecord? {
     guard let last = heap.popFirst() else { return reversed.popLast()?.verified }
     reversed.append(last.record)
@@ -80,8 +80,8 @@ extension RangeRequest {
 
   var responseLimit: Int { limit > 0 ? Int(clamping: limit) : .max }
 
-  /// How many keys are looked at, at most. One more than the limit shows whether there are more. As
-  /// etcd does, a target without an order sorts only those.
+  /// The maximum number of keys to read. Reading one more than the limit detects whether there are
+  /// more. As in etcd, a sort target without an order sorts only those keys.
   var readLimit: Int {
     let needsAll = isFiltered || (isSorted && sortOrder != .none)
     return needsAll || responseLimit == .max ? .max : responseLimit + 1

@@ -1,20 +1,20 @@
 import Base
 
-/// Every change of every key in the order in which it was made, in append-only segments.
+/// All key changes in order, stored in append-only segments.
 ///
-/// Each record has an ordinal, counted from 1 without gaps; compactions leave gaps. Records are
-/// found by ordinal, so that a compaction that moves records touches nothing that refers to them.
+/// Each record has a consecutive ordinal, starting at 1; only compactions leave gaps. Records are
+/// referenced by ordinal, so a compaction can move them without updating references.
 struct RevisionLog: ~Copyable {
   /// A segment is sealed once it is this long.
   let segmentBytes: Int
-  /// Sealed ones, then the one that grows.
+  /// The sealed segments, followed by the tail segment.
   private(set) var segments: [LogSegment]
-  /// The identity of each sealed segment.
+  /// The ID of each sealed segment.
   private(set) var segmentIDs: [SegmentID]
-  /// First ordinals of the segments: searched without touching them.
+  /// The first ordinal of each segment, for searching without touching the segments.
   private var starts: [UInt64]
   private(set) var nextOrdinal: UInt64 = 1
-  /// Bytes of all segments, without their holes.
+  /// The size of all segments, excluding holes.
   private(set) var bytes: Int
   var damage = DamageFlag()
 
@@ -36,8 +36,8 @@ struct RevisionLog: ~Copyable {
     return segments[segment].record(slot)
   }
 
-  /// The newest record of a key at `revision`, nil where the key was not there; `ordinal` is one
-  /// of its records.
+  /// Returns a key's newest record at `revision`, or nil if the key did not exist. The search
+  /// starts at its record `ordinal`.
   func record(from ordinal: UInt64, at revision: Int64) -> LogRecord? {
     var ordinal = ordinal
     while ordinal != 0, let record = record(ordinal) {
@@ -47,7 +47,7 @@ struct RevisionLog: ~Copyable {
     return nil
   }
 
-  /// Loads what a read of some records looks at first, or what a write needs to replace them.
+  /// Prefetches the memory that reading or superseding these records accesses first.
   func prefetch(_ ordinals: [UInt64], isForWrites: Bool, by prefetch: inout Prefetch) {
     let bytes = isForWrites ? 128 : 384
     var locations: [(segment: Int, slot: Int)] = []
@@ -67,7 +67,7 @@ struct RevisionLog: ~Copyable {
     prefetch.load()
   }
 
-  /// Where the record with this ordinal is.
+  /// Returns the location of the record with this ordinal.
   private func locate(of ordinal: UInt64) -> (segment: Int, slot: Int)? {
     // This search has no branch that depends on the ordinal, so none is mispredicted.
     var (segment, count) = (0, starts.count)
@@ -80,7 +80,7 @@ struct RevisionLog: ~Copyable {
     return (segment, slot)
   }
 
-  /// The first place at or behind an ordinal; nil behind the last record.
+  /// Returns the location of the first record at or after an ordinal, or nil if there is none.
   func locate(atOrAfter ordinal: UInt64) -> (segment: Int, slot: Int)? {
     var segment = max(0, partition(segments.count) { starts[$0] <= ordinal } - 1)
     var slot = segments[segment].slot(atOrAfter: ordinal)
@@ -92,7 +92,7 @@ struct RevisionLog: ~Copyable {
     return (segment, slot)
   }
 
-  /// The ordinal of the first record whose main revision is not less; `nextOrdinal` for none.
+  /// Returns the ordinal of the first record with at least this main revision, or `nextOrdinal`.
   func ordinal(atOrAfterRevision revision: Int64) -> UInt64 {
     // Only the tail can be empty.
     let filled = segments[tail].isEmpty ? tail : segments.count
@@ -102,7 +102,7 @@ struct RevisionLog: ~Copyable {
     return damage.segment == nil ? segments[segment].ordinal(slot) : nextOrdinal
   }
 
-  /// The revision that replaced a record, 0 for none.
+  /// Returns the revision that superseded a record, or 0.
   func superseded(_ ordinal: UInt64) -> Int64 {
     guard let (segment, slot) = locate(of: ordinal) else { return 0 }
     return segments[segment].superseded[slot]
@@ -110,7 +110,7 @@ struct RevisionLog: ~Copyable {
 
   // MARK: Appending
 
-  /// Appends a change and gives its ordinal.
+  /// Appends a change and returns its ordinal.
   mutating func append(_ change: LogChange, wall: WallTime, user: Bytes) -> UInt64 {
     let bodyLength = change.bodyLength
     let length = LogRecord.headerBytes + bodyLength + user.count
@@ -142,7 +142,7 @@ struct RevisionLog: ~Copyable {
     segments[segment].supersede(slot, by: revision)
   }
 
-  /// Closes the tail and opens a new one with room for a record of `nextCapacity` bytes.
+  /// Seals the tail and starts a new one with space for a record of `nextCapacity` bytes.
   mutating func seal(nextCapacity: Int = 0) {
     guard !segments[tail].isEmpty else {
       let capacity = max(segmentBytes, LogSegment.headerBytes + nextCapacity)
@@ -158,12 +158,12 @@ struct RevisionLog: ~Copyable {
 
   // MARK: Mapped files
 
-  /// Sealed segments whose bytes lie in memory of this process.
+  /// The sealed segments that are still in heap memory.
   var unmapped: [SegmentID] {
     segmentIDs.indices.filter { segments[$0].memory.file == nil }.map { segmentIDs[$0] }
   }
 
-  /// Reads a sealed segment from its file from now on; false where it is not this segment's.
+  /// Switches a sealed segment to its mapped file. Returns false if the file does not match.
   mutating func map(_ position: Int, to file: any MappedFile) -> Bool {
     precondition(position < tail, "the tail is not in a file")
     guard segments[position].memory.hasSameContents(file), let memory = SegmentMemory(file) else {
@@ -175,14 +175,14 @@ struct RevisionLog: ~Copyable {
     return true
   }
 
-  /// Mapped pages that were looked at are the system's again.
+  /// Releases the loaded pages of mapped files to the system.
   func releasePages() {
     for segment in segments { segment.memory.file?.releasePages() }
   }
 
   // MARK: Replacing
 
-  /// Puts a segment with fewer records in the place of sealed ones; an empty one vanishes.
+  /// Replaces sealed segments with one that has fewer records, or removes them if it is empty.
   mutating func replace(_ range: Range<Int>, by segment: LogSegment) {
     precondition(range.upperBound <= tail, "the tail is not replaced")
     for position in range { bytes -= segments[position].bytes }
@@ -200,7 +200,7 @@ struct RevisionLog: ~Copyable {
     starts.replaceSubrange(range, with: CollectionOfOne(sealed.firstOrdinal))
   }
 
-  /// Makes holes of a sealed segment's records but those in `slots`, which is not empty.
+  /// Turns a sealed segment's records into holes, except those in the non-empty `slots`.
   mutating func markHoles(_ position: Int, keeping slots: [Int]) {
     precondition(position < tail && !slots.isEmpty, "a sealed segment remains")
     let filtered = segments[position].retaining(slots)
@@ -209,7 +209,7 @@ struct RevisionLog: ~Copyable {
     starts[position] = filtered.firstOrdinal
   }
 
-  /// Takes over a sealed segment of a checkpoint; the tail is still empty.
+  /// Adds a sealed segment from a checkpoint. The tail must still be empty.
   mutating func adopt(_ segment: LogSegment, _ id: SegmentID) {
     precondition(segments[tail].isEmpty, "sealed segments come before the tail")
     var segment = segment
@@ -223,7 +223,7 @@ struct RevisionLog: ~Copyable {
     bytes += segment.bytes
   }
 
-  /// Takes over the tail of a checkpoint, behind its sealed segments.
+  /// Sets the tail from a checkpoint, after its sealed segments were added.
   mutating func adopt(tail segment: LogSegment, nextOrdinal next: UInt64) {
     bytes += segment.bytes - segments[tail].bytes
     segments[tail] = segment

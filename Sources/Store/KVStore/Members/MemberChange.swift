@@ -2,25 +2,25 @@ public import Base
 public import EtcdAPI
 public import Protobuf
 
-/// A client's wish to change the roster, as the body of a command.
+/// A client's request to change the membership, as the body of a command.
 ///
-/// Only the leader knows who is alive, so it adds its verdict before it proposes the command. It is
-/// encoded as a protobuf message: action (field 1), member (2), new roster (3) or refusal (4), and
-/// successor (5).
+/// Only the leader knows which members are alive, so it adds its decision before proposing the
+/// command. It is encoded as a protobuf message: action (field 1), member (2), new member list (3)
+/// or rejection (4), and replacement ID (5).
 public struct MemberChange: Hashable, Sendable {
   public enum Action: UInt64, Sendable {
     case add = 1
     case remove = 2
     case update = 3
     case promote = 4
-    /// Removes the member, and adds its successor under the same URLs.
+    /// Removes the member and adds a replacement with the same URLs.
     case replace = 5
   }
 
   public var action: Action
-  /// The member's id; with its peer URLs where it is added or updated.
+  /// The member's ID, with its peer URLs if it is added or updated.
   public var member: Member
-  /// The id of the member that takes the place of one that is replaced.
+  /// The ID of the replacement member, for `replace`.
   public var replacementID: UInt64 = 0
   public var decision: Result<MemberList, MemberChangeError> = .failure(.overtaken)
 
@@ -60,15 +60,15 @@ public struct MemberChange: Hashable, Sendable {
   }
 }
 
-/// Why the roster was not changed. The numbers are part of the log's format.
+/// The reason why a membership change was rejected. The raw values are part of the log format.
 public enum MemberChangeError: UInt64, Error, Sendable {
-  /// Another change came between the leader's verdict and its place in the log.
+  /// Another change was applied between the leader's decision and this command.
   case overtaken = 1
   case notFound = 2
   case idExists = 3
   case peerURLsExist = 4
   case notEnoughStarted = 5
-  /// Too few of the voters answer: after the change they would be no majority.
+  /// Too few voters respond, so they would not form a quorum after the change.
   case unhealthy = 6
   case notLearner = 7
   case learnerNotReady = 8
@@ -94,8 +94,8 @@ public enum MemberChangeError: UInt64, Error, Sendable {
 }
 
 extension KeySpace {
-  /// Puts the roster of a verdict in force, if it follows the present one. The answer is empty: the
-  /// member that was asked answers once Raft's configuration has followed.
+  /// Applies the member list of the leader's decision, if it directly follows the current one. The
+  /// response is empty: the originating member responds once Raft's configuration matches.
   mutating func applyMemberChange(_ command: KVCommand) throws(KVError) {
     try authorize(.administrator, command.identity)
     let change: MemberChange
@@ -112,7 +112,7 @@ extension KeySpace {
     }
   }
 
-  /// Takes a roster, and forgets what was known of those who are not on it.
+  /// Installs a member list, and drops the attributes and alarms of removed members.
   mutating func adopt(_ next: MemberList) {
     memberList = next
     memberAttributes.removeAll { next[$0.member] == nil }

@@ -2,16 +2,19 @@ public import Base
 public import EtcdAPI
 public import Protobuf
 
-/// A roster lists the members that the cluster should have, with their peer URLs.
+/// The members that the cluster should have, with their peer URLs.
 ///
-/// This is the desired state, and the leader makes the actual one, Raft's configuration, follow it.
-/// It is encoded as a protobuf message: the version (field 1), members (2) and removed ones (3).
+/// This is the desired state. The leader reconciles the actual state, Raft's configuration, with
+/// it. It is encoded as a protobuf message: the version (field 1), members (2) and removed members
+/// (3).
 public struct MemberList: Hashable, Sendable {
-  /// Counts the changes; 0 stands for the members that founded the cluster.
+  /// The number of changes. Version 0 is the initial membership.
   public var version: UInt64
-  /// In the order of their ids, without client URLs. A name is empty until its member has told it.
+  /// The members, sorted by ID and without client URLs. A name is empty until its member has
+  /// published it.
   public var members: [Member]
-  /// Their ids are never used again. Their URLs stay, as they take part in their own removal.
+  /// The removed members, whose IDs are never reused. Their URLs are retained because they take
+  /// part in their own removal.
   public var removed: [Member]
 
   public init(version: UInt64 = 0, members: [Member] = [], removed: [Member] = []) {
@@ -24,7 +27,7 @@ public struct MemberList: Hashable, Sendable {
 
   public func hasRemoved(_ id: NodeID) -> Bool { removed.contains { $0.id == id.value } }
 
-  /// The members that are to have a vote.
+  /// The members that should be voters.
   public var voters: [NodeID] { members.filter { !$0.isLearner }.map { NodeID($0.id) } }
 
   public var encoded: Bytes {
@@ -40,7 +43,7 @@ public struct MemberList: Hashable, Sendable {
     var reader = ProtobufReader(bytes)
     while let field = try reader.nextField() {
       switch field.number {
-      // The bound leaves room to count on.
+      // The limit leaves headroom before overflow.
       case 1: version = min(try reader.readUInt64(field), 1 << 62)
       case 2: members.append(try Member(decoding: reader.readBytes(field)))
       case 3: removed.append(try Member(decoding: reader.readBytes(field)))

@@ -1,21 +1,22 @@
 import Base
 
-/// Watchers that have fallen behind read the log in turns, stream by stream.
+/// Unsynced watchers catch up by reading the log in batches, round-robin by stream.
 ///
-/// Thousands of nodes fall behind together, and each wants a few of all records. If each read the
-/// log alone, they would take longer than it takes to write it. So a turn that finds little takes
-/// along the other *riders*: those that stand within its stretch and find little there too.
+/// Thousands of nodes can fall behind together, each watching only a few records. Separate scans
+/// would be slower than the log is written. So a batch that finds few events is shared with other
+/// watchers whose next revision is in its range and that also have few events there.
 extension KeySpace {
-  /// Events of one response of a watcher that catches up.
+  /// The maximum size of the events in one catch-up response.
   private static var catchUpBytesMax: Int { 256 << 10 }
-  /// Records that one turn of a watcher that catches up reads.
+  /// The maximum number of records that one catch-up batch reads.
   private static var catchUpRecordsMax: Int { 4096 }
-  /// A shorter stretch is read sooner than riders are found for it.
+  /// The minimum batch size for sharing a scan. Scanning a shorter range is faster than finding
+  /// watchers to share it.
   private static var sharedScanRecordsMin: Int { 256 }
-  /// A watcher with so many events in a stretch is worth a turn of its own.
+  /// A watcher with this many events in a shared scan gets its own batch instead.
   private static var sharedScanEventsMax: Int { 64 }
 
-  /// One turn of a stream's oldest late watcher.
+  /// Serves one batch for a stream's oldest unsynced watcher.
   mutating func serveUnsynced(
     _ stream: UInt64, _ budget: inout PumpBudget, _ now: Instant, _ writer: WatchResponseWriter,
     _ output: inout WatchOutput
@@ -48,7 +49,7 @@ extension KeySpace {
     if end == hub.position { hub.sync(slot) } else { hub.streams[stream]?.unsynced.append(slot) }
   }
 
-  /// Reads a late watcher's next events from the log; gives the revision through which it did.
+  /// Reads an unsynced watcher's next events from the log. Returns the last revision read.
   private func readUnsynced(
     _ watcher: Watcher, _ pass: inout WatchPass, _ events: inout [Range<Int>], _ scanned: inout Int
   ) -> Int64 {
@@ -76,7 +77,7 @@ extension KeySpace {
     return hub.position
   }
 
-  /// Brings the riders of a stretch of revisions to its end, as far as the budget goes.
+  /// Advances the other unsynced watchers in a revision range to its end, within the budget.
   private mutating func shareScan(
     through revisions: ClosedRange<Int64>, _ budget: inout PumpBudget, _ now: Instant,
     _ writer: WatchResponseWriter, _ output: inout WatchOutput, startingWith stream: UInt64
@@ -105,7 +106,8 @@ extension KeySpace {
     hub.sync(unsynced: caughtUp)
   }
 
-  /// Returns for each rider the places of its records in the pass, `sharedScanEventsMax` at most.
+  /// Returns, for each watcher, the positions of its records in the pass, up to
+  /// `sharedScanEventsMax`.
   private func read(
     _ revisions: ClosedRange<Int64>, for participants: [Int], into pass: inout WatchPass
   ) -> [[Int]] {
@@ -143,7 +145,7 @@ extension KeySpace {
     return matchedRecords
   }
 
-  /// Returns a rider's events, or nil where they are too long for one response.
+  /// Returns a watcher's encoded events, or nil if they are too large for one response.
   private func encode(
     _ records: [Int], for watcher: Watcher, _ pass: inout WatchPass, _ budget: inout PumpBudget
   ) -> [Range<Int>]? {

@@ -1,14 +1,14 @@
 public import Base
 public import EtcdAPI
 
-/// The verbs of this member's watch streams. A stream is the caller's number; it begins with its
-/// first request and ends with `closeWatchStream`.
+/// Operations on this member's watch streams. The caller assigns the stream IDs. A stream starts
+/// with its first request and ends with `closeWatchStream`.
 extension KeySpace {
-  /// Watches of all streams.
+  /// The number of watches on all streams.
   public var watcherCount: Int { hub.count }
   public var watchStreamCount: Int { hub.streams.count }
 
-  /// Takes a request from a stream's client; what must be answered at once is.
+  /// Handles a request from a stream's client, and writes any immediate response.
   public mutating func watch(
     stream: UInt64, request: WatchRequest, identity: ClientIdentity?, now: Instant,
     header: ResponseHeader, into output: inout WatchOutput
@@ -33,10 +33,10 @@ extension KeySpace {
     }
   }
 
-  /// Ends a stream and its watches; nothing more comes out for it.
+  /// Closes a stream and its watches. It produces no further output.
   public mutating func closeWatchStream(_ stream: UInt64) {
     guard let closed = hub.streams[stream] else { return }
-    // All at once: each watch would look for itself among the others.
+    // Clear the queue first, because removing each watch would otherwise scan it.
     hub.streams[stream]?.unsynced.removeAll()
     for slot in closed.slots.values.sorted() { hub.remove(slot) }
     hub.streams[stream] = nil
@@ -44,15 +44,16 @@ extension KeySpace {
     hub.cancellations.removeAll { $0.stream == stream }
   }
 
-  /// A congested stream gets nothing from `pumpWatches`; its watches go on from where they were.
+  /// Pauses or resumes a stream. `pumpWatches` skips a congested stream, and its watches later
+  /// resume where they stopped.
   public mutating func setCongested(stream: UInt64, _ isCongested: Bool) {
     guard hub.streams[stream] != nil else { return }
     hub.streams[stream]?.isCongested = isCongested
     hub.enqueueStream(stream)
   }
 
-  /// Takes over the watches of the state that a snapshot replaces: they go on without a gap, or end
-  /// with the compacted revision.
+  /// Takes over the watches of the state that a snapshot replaces. They continue without a gap, or
+  /// end with a compaction error.
   public mutating func adoptWatches(of replaced: inout KeySpace) {
     hub = WatchHub()
     swap(&hub, &replaced.hub)
@@ -69,7 +70,7 @@ extension KeySpace {
     _ stream: UInt64, _ request: WatchCreateRequest, _ identity: ClientIdentity?, _ now: Instant,
     _ writer: WatchResponseWriter, _ output: inout WatchOutput
   ) {
-    // etcd reads an empty key as the first one.
+    // etcd treats an empty key as the smallest key.
     let range = KeyRange(
       key: request.key.isEmpty ? Bytes([0]) : request.key, rangeEnd: request.rangeEnd
     ).detached
@@ -115,7 +116,8 @@ extension KeySpace {
     if hub.watchers[slot].nextRevision > hub.position { hub.sync(slot) } else { hub.enqueue(slot) }
   }
 
-  /// The id that the client chose, if it is free, or the next free one.
+  /// Returns the client's chosen ID, or nil if it is in use. If the client chose none, returns the
+  /// next free ID.
   private mutating func watchID(_ stream: UInt64, _ chosen: Int64) -> Int64? {
     guard var state = hub.streams[stream] else { return nil }
     if chosen != 0 { return state.slots[chosen] == nil ? chosen : nil }
@@ -127,7 +129,7 @@ extension KeySpace {
 
   // MARK: Permissions
 
-  /// Whether a watch is permitted; gives the grant keys that it rests on, if it rests on any.
+  /// Throws unless the watch is permitted. Returns the grant keys on which it depends, if any.
   private func watchGrants(
     _ range: KeyRange, _ identity: ClientIdentity?
   ) throws(KVError) -> [Bytes] {
@@ -138,8 +140,8 @@ extension KeySpace {
     return grants
   }
 
-  /// Returns the text that refuses a watch. etcd's clients expect the whole gRPC error, and
-  /// released components, which have certificate roles, only its message.
+  /// Returns the cancel reason for a rejected watch. etcd clients expect the full gRPC error, and
+  /// released Keelson components, which have certificate roles, only its message.
   private func cancelReason(_ error: KVError, for identity: ClientIdentity?) -> String {
     let status = error.status
     let isComponent = (try? permissions(identity))?.hasRole == true
@@ -162,7 +164,7 @@ extension KeySpace {
     }
   }
 
-  /// Removes a watch and leaves word for its client.
+  /// Removes a watch and queues a notification for its client.
   mutating func endWatch(_ slot: Int, _ cause: WatchHub.Cancellation.Cause) {
     let watcher = hub.watchers[slot]
     if case .compacted = cause { hub.streams[watcher.stream]?.recordCompacted(watcher.id) }

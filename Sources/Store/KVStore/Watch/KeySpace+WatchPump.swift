@@ -2,11 +2,11 @@ public import Base
 public import EtcdAPI
 
 extension KeySpace {
-  /// Gives watchers what happened since the last call; true: there is more to do at once.
+  /// Sends watchers the events since the last call. Returns true if more work is ready.
   ///
   /// Stops after about `bytesMax` bytes of responses. All events of a revision are in one response,
-  /// unless the watch asked for fragments. `progressPeriod`: watches with progress_notify that
-  /// heard nothing for so long are told the revision (`--watch-progress-notify-interval`).
+  /// unless the watch requested fragments. Watches with progress_notify get a progress notification
+  /// after being idle for `progressPeriod` (`--watch-progress-notify-interval`).
   public mutating func pumpWatches(
     bytesMax: Int, now: Instant, progressPeriod: Duration, header: ResponseHeader,
     into output: inout WatchOutput
@@ -25,12 +25,12 @@ extension KeySpace {
     return hub.position < revision || !hub.queue.isEmpty
   }
 
-  /// When `pumpWatches` must next be called for the sake of progress_notify; nil: never.
+  /// When `pumpWatches` must next be called for progress_notify, or nil if never.
   public var nextWatchProgress: Instant? { hub.nextProgressScan }
 
   // MARK: Synced watchers
 
-  /// Tells synced watchers of the next few revisions.
+  /// Sends the next few revisions to synced watchers.
   private mutating func notifySynced(
     _ budget: inout PumpBudget, _ now: Instant, _ writer: WatchResponseWriter,
     _ output: inout WatchOutput
@@ -55,7 +55,7 @@ extension KeySpace {
       let segment = log.segments[location.segment]
       while location.slot < segment.count {
         let record = segment.record(location.slot)
-        // Only whole revisions.
+        // Stop only at a revision boundary.
         if record.main != through && (scanned >= 1024 || bytes >= 1 << 20) { break scan }
         through = record.main
         hub.nextOrdinal = record.ordinal + 1
@@ -112,7 +112,8 @@ extension KeySpace {
     }
   }
 
-  /// A grant key went: the watches that rest on it alone see nothing behind this revision.
+  /// Handles the deletion of a grant key. Watches that depend only on it see nothing after this
+  /// revision.
   private mutating func revokeGrant(_ key: Bytes, _ revoked: inout [Int]) {
     guard !hub.grants.isEmpty, let slots = hub.grants[key] else { return }
     for slot in slots {

@@ -1,9 +1,9 @@
 public import Base
 
-/// What watches have to say to their clients: encoded WatchResponses, in order per stream.
+/// Encoded WatchResponses for clients, in order per stream.
 public struct WatchOutput: Sendable {
   public struct Item: Hashable, Sendable {
-    /// The caller's number of the stream.
+    /// The caller's stream ID.
     public let stream: UInt64
     /// The encoded WatchResponse is this range of `buffer`.
     public let bytes: Range<Int>
@@ -38,73 +38,73 @@ struct Watcher {
   let wantsOrigin: Bool
   let wantsProgress: Bool
   let mayFragment: Bool
-  /// Revisions below are delivered, or were not asked for.
+  /// The next revision to deliver.
   var nextRevision: Int64
   var isOpen = true
-  /// Whether it is told of changes as they happen; else it reads the log to catch up.
+  /// Whether it receives changes as they happen. Otherwise it catches up from the log.
   var isSynced = false
-  /// The keys whose existence alone permits this watch.
+  /// The grant keys that permit this watch, if it has no other permission.
   var grants: [Bytes] = []
-  /// When it last heard anything.
+  /// When it was last sent a response.
   var lastSent: Instant
-  /// Its events in the pass under way: first and last of a chain in `WatchPass`.
+  /// The first and last link of its event chain in the current `WatchPass`.
   var firstEvent = -1
   var lastEvent = -1
 }
 
 /// The watchers of one client stream.
 struct WatchStream {
-  /// By watch id.
+  /// The watcher slots, by watch ID.
   var slots: [Int64: Int] = [:]
   var nextID: Int64 = 0
-  /// The client takes no more for now.
+  /// Whether the client currently accepts no more output.
   var isCongested = false
-  /// A progress request waits until all watchers are synced.
+  /// Whether a progress request is waiting for all watchers to be synced.
   var isProgressRequested = false
-  /// Slots that catch up, oldest first.
+  /// The slots of the unsynced watchers, oldest first.
   var unsynced = Deque<Int>()
-  /// Whether the stream stands in the hub's queue of streams that catch up.
+  /// Whether the stream is in the hub's catch-up queue.
   var isQueued = false
-  /// The ids of watches that a compaction ended. etcd still answers their client's cancel.
+  /// The IDs of watches that a compaction ended. etcd still responds when the client cancels them.
   var compacted: Set<Int64> = []
 
   private static let compactedMax = 4096
 
   mutating func recordCompacted(_ id: Int64) {
-    // A client that never cancels them must not fill the memory.
+    // Limit the memory used by a client that never cancels them.
     if compacted.count == Self.compactedMax { compacted.removeAll() }
     compacted.insert(id)
   }
 }
 
-/// All watches of this member's clients: which are told at once, which catch up. Not replicated.
+/// All synced and unsynced watches of this member's clients. Not replicated.
 ///
-/// Synced watchers have heard everything through `position`. A watcher whose client is slow becomes
-/// late at its first event and reads the log once there is room: a slow client costs a place in a
-/// queue, and writers nothing.
+/// Synced watchers have received all events through `position`. A watcher on a congested stream
+/// becomes unsynced at its next event and reads the log once congestion ends, so a slow client
+/// costs only a queue entry and never slows writers.
 struct WatchHub {
-  /// By slot; those that are not open wait for reuse. Fields are changed in place.
+  /// The watchers by slot. Closed slots are reused, and fields are mutated in place.
   var watchers: [Watcher] = []
   private var free: [Int] = []
   var streams: [UInt64: WatchStream] = [:]
-  /// Synced watchers of one key, and of ranges.
+  /// The synced watchers of single keys, and of ranges.
   private var singleKeyWatchers: [Bytes: [Int]] = [:]
   private var ranges = IntervalTree<Int>()
   private(set) var syncedCount = 0
-  /// The revision through which synced watchers were told.
+  /// The last revision sent to synced watchers.
   var position: Int64 = 1
-  /// The first record behind `position`.
+  /// The ordinal of the first record after `position`.
   var nextOrdinal: UInt64 = 1
-  /// Streams with late watchers that are not congested, in turn.
+  /// The uncongested streams with unsynced watchers, in round-robin order.
   var queue = Deque<UInt64>()
   /// Watchers by the grant key that permits them.
   private(set) var grants: [Bytes: [Int]] = [:]
-  /// Watches that ended otherwise than by their clients, to be told.
+  /// Watches that the server ended and whose clients must still be notified.
   var cancellations: [Cancellation] = []
-  /// Streams that owe a progress response.
+  /// The streams with a pending progress request.
   var pendingProgressStreams: [UInt64] = []
   var nextProgressScan: Instant?
-  /// Watchers that want to hear of progress.
+  /// The number of watchers with progress_notify.
   private(set) var progressCount = 0
 
   struct Cancellation {
@@ -155,7 +155,7 @@ struct WatchHub {
     watchers[slot].grants = keys
   }
 
-  // MARK: Synced and late
+  // MARK: Synced and unsynced watchers
 
   mutating func sync(_ slot: Int) {
     precondition(!watchers[slot].isSynced, "a watcher is synced once")
@@ -169,7 +169,7 @@ struct WatchHub {
     }
   }
 
-  /// Takes late watchers that have caught up out of their streams' turns, and syncs them.
+  /// Syncs watchers that have caught up, and removes them from their streams' catch-up queues.
   mutating func sync(unsynced slots: [Int]) {
     for slot in slots { sync(slot) }
     for number in Set(slots.map { watchers[$0].stream }).sorted() {
@@ -182,8 +182,8 @@ struct WatchHub {
     }
   }
 
-  /// Lists a stream's late watchers whose next revision is one of these, unless its client takes
-  /// nothing.
+  /// Returns a stream's unsynced watchers whose next revision is in the range. Returns none for a
+  /// congested stream.
   func unsyncedWatchers(of number: UInt64, nextRevisionIn revisions: ClosedRange<Int64>) -> [Int] {
     guard let stream = streams[number], !stream.isCongested else { return [] }
     return (0..<stream.unsynced.count).map { stream.unsynced[$0] }.filter {
@@ -204,7 +204,7 @@ struct WatchHub {
     }
   }
 
-  /// From now on the watcher reads the log from `revision` on.
+  /// Marks the watcher as unsynced, so that it reads the log from `revision`.
   mutating func markUnsynced(_ slot: Int, from revision: Int64) {
     if watchers[slot].isSynced { unsync(slot) }
     watchers[slot].nextRevision = revision
@@ -217,7 +217,7 @@ struct WatchHub {
     enqueueStream(stream)
   }
 
-  /// Gives a stream with late watchers its turn, unless its client takes nothing.
+  /// Queues a stream that has unsynced watchers, unless it is congested.
   mutating func enqueueStream(_ number: UInt64) {
     guard let stream = streams[number], !stream.isQueued, !stream.isCongested,
       !stream.unsynced.isEmpty
@@ -236,12 +236,12 @@ struct WatchHub {
     streams[number]?.unsynced = remaining
   }
 
-  /// Appends the synced watchers of a key.
+  /// Appends the slots of the synced watchers that match a key.
   func match(_ key: Bytes, into slots: inout [Int]) {
     if let exact = singleKeyWatchers[key] { slots += exact }
     ranges.collect(containing: key, into: &slots)
   }
 
-  /// Every watcher's slot, ascending.
+  /// The slots of all open watchers, in ascending order.
   var slots: [Int] { watchers.indices.filter { watchers[$0].isOpen } }
 }

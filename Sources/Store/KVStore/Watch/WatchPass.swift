@@ -1,16 +1,16 @@
 import Base
 import Protobuf
 
-/// One run of new or old records, with the events that watchers get of them.
+/// One batch of log records, and their encoded events for the watchers.
 struct WatchPass {
   var records: [LogRecord] = []
-  /// Encoded events, each once per variant, and where they are.
+  /// The encoded events and their ranges. Each variant is encoded once.
   var encoded = ByteBuffer()
   private var plain: [Range<Int>] = []
   private var withPrevious: [Range<Int>] = []
-  /// Chains of events per watcher: the record, and the next link.
+  /// The linked lists of events per watcher: a record index and the next link.
   private(set) var links: [(record: Int, next: Int)] = []
-  /// Slots with a chain, in the order of their first event.
+  /// The slots that have events, in order of their first event.
   var touched: [Int] = []
 
   mutating func add(_ record: LogRecord) -> Int {
@@ -33,7 +33,7 @@ struct WatchPass {
     hub.watchers[slot].lastEvent = link
   }
 
-  /// The event of a record; it is encoded when it is first asked for.
+  /// Returns the range of a record's encoded event, encoding it on first use.
   mutating func event(
     _ position: Int, for watcher: borrowing Watcher, compacted: Int64, log: borrowing RevisionLog
   ) -> Range<Int> {
@@ -44,14 +44,14 @@ struct WatchPass {
     let start = encoded.count
     if record.isTombstone { encoded.write([0x08, 0x01]) }
     record.write(into: &encoded, field: 2)
-    // A version that a compaction removed is not shown, whether or not it is still there.
+    // A compacted previous value is omitted, even if it has not been physically removed yet.
     if wantsPrevious, record.main > compacted {
       // As in etcd, it is the key at the revision before, even if one Txn changed the key twice.
       var previous = log.record(record.previous)
       while let same = previous, same.main == record.main { previous = log.record(same.previous) }
       if let previous, !previous.isTombstone { previous.write(into: &encoded, field: 3) }
     }
-    // Few watchers ask for the origin, so their events are not shared.
+    // Few watchers request the origin, so their events are not shared.
     if watcher.wantsOrigin {
       encoded.write(varint: UInt64(bitPattern: record.wallMilliseconds), field: 1000)
       encoded.write(bytes: record.user, field: 1001)
@@ -69,7 +69,7 @@ extension Watcher {
   }
 }
 
-/// How much one pump does: bytes of responses and records looked at, roughly.
+/// The approximate work limit of one pump, in response bytes and scanned records.
 struct PumpBudget {
   var bytes: Int
   var records: Int

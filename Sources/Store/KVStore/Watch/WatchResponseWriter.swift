@@ -2,10 +2,10 @@ import Base
 import EtcdAPI
 import Protobuf
 
-/// Writes WatchResponses, fields in the order of their numbers.
+/// Writes WatchResponses, with fields in numeric order.
 struct WatchResponseWriter {
   private let header: ResponseHeader
-  /// Where the watcher allows it, a response with several events stays below so many bytes.
+  /// The size limit for a response with several events, if the watcher allows fragments.
   private let fragmentBytes: Int
 
   init(_ header: ResponseHeader, fragmentBytes: Int = .max) {
@@ -19,7 +19,7 @@ struct WatchResponseWriter {
     write(stream, id, revision, into: &output) { $0.write(varint: 1, field: 3) }
   }
 
-  /// A watch that could not be created: created and canceled at once, with id -1.
+  /// Writes the response for a rejected watch: both created and canceled, with ID -1.
   func rejected(
     _ stream: UInt64, revision: Int64, reason: String, into output: inout WatchOutput
   ) {
@@ -56,7 +56,8 @@ struct WatchResponseWriter {
     write(stream, id, revision, into: &output) { _ in }
   }
 
-  /// Events as ranges of `encoded`, in one response, or in several where the watcher allows it.
+  /// Writes events, given as ranges of `encoded`, in one response or, if the watcher allows it, in
+  /// fragments.
   func events(
     _ watcher: Watcher, _ events: [Range<Int>], of encoded: ByteBuffer, revision: Int64,
     into output: inout WatchOutput
@@ -65,7 +66,8 @@ struct WatchResponseWriter {
     var first = 0
     let head = headBytes(watcher.id, revision)
     let totalBytes = events.reduce(head) { $0 + fieldBytes($1) }
-    // etcd's rule (`sendFragments`): at least one event, and a whole response below the limit.
+    // etcd's rule (`sendFragments`): each fragment has at least one event and otherwise stays below
+    // the limit.
     let isSplit = watcher.mayFragment && totalBytes >= fragmentBytes
     while first < events.count {
       var end = first
@@ -89,14 +91,14 @@ struct WatchResponseWriter {
     }
   }
 
-  /// Of the field that marks a fragment.
+  /// The size of the `fragment` field.
   private static let fragmentFieldBytes = 2
 
   private func fieldBytes(_ event: Range<Int>) -> Int {
     1 + varintLength(UInt64(event.count)) + event.count
   }
 
-  /// What a response takes beside its events: header and id.
+  /// Returns the size of a response without its events: the header and the watch ID.
   private func headBytes(_ id: Int64, _ revision: Int64) -> Int {
     var header = self.header
     header.revision = revision

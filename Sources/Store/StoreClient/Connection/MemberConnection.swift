@@ -2,15 +2,16 @@ package import Base
 package import EtcdAPI
 package import StoreClientCore
 
-/// Opens connections to members. Every verb here and below is for the loop's thread, and handlers
-/// run there, never within the verb that was given them.
+/// Opens connections to members. All methods in this file must be called on the event loop's
+/// thread. Handlers run on that thread, but never synchronously within the method that received
+/// them.
 package protocol MemberConnector {
-  /// The connection dials with its first call, which tells where that fails.
+  /// Returns a connection that dials at its first call. That call reports a dial failure.
   func connect(to endpoint: StoreEndpoint) throws(CallFailure) -> any MemberConnection
 }
 
-/// An HTTP/2 connection to one member, carrying any number of calls. It ends with the last
-/// reference to it, so that calls under way outlive the client's turn to another member.
+/// An HTTP/2 connection to one member, which carries any number of calls. It closes when its last
+/// reference is released, so calls in progress survive the client's switch to another member.
 package protocol MemberConnection: AnyObject {
   /// Sends one request. `completion` runs once, unless the call is cancelled. For RangeStream it
   /// gets all messages joined, which protobuf decodes as one merged message.
@@ -19,7 +20,7 @@ package protocol MemberConnection: AnyObject {
     completion: @escaping (Result<Bytes, CallFailure>) -> Void
   ) -> any MemberStream
 
-  /// Opens a stream in both directions and sends its first message; it lasts until one side ends
+  /// Opens a bidirectional stream and sends its first message. The stream lasts until one side ends
   /// it.
   func open(
     _ method: MethodPath, _ firstMessage: Bytes, token: String?,
@@ -29,18 +30,18 @@ package protocol MemberConnection: AnyObject {
 
 package enum StreamEvent {
   case message(Bytes)
-  /// nil: the member ended it with status OK. Nothing follows.
+  /// The last event of a stream. The failure is nil if the member ended it with status OK.
   case ended(CallFailure?)
 }
 
-/// A call or stream under way.
+/// A call or stream in progress.
 package protocol MemberStream {
   func send(_ message: Bytes)
 
-  /// Lets the member send at most one window more, until `resume`.
+  /// Limits the member to at most one more flow-control window, until `resume`.
   func pause()
   func resume()
 
-  /// Ends it at once; its handler hears nothing more.
+  /// Ends the stream immediately. Its handler is not called again.
   func cancel()
 }

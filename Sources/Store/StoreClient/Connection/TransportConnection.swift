@@ -7,7 +7,7 @@ import Linux
 import StoreClientCore
 import Transport
 
-/// Connects over TCP, with TLS where the endpoint or the credentials ask for it.
+/// Connects over TCP, and uses TLS if the endpoint or the credentials require it.
 struct TransportConnector: MemberConnector {
   let credentials: StoreCredentials
   let options: StoreClientOptions
@@ -28,7 +28,7 @@ struct TransportConnector: MemberConnector {
     return TransportConnection(endpoint: endpoint.text, client: client, logger: logger, loop: loop)
   }
 
-  /// nil: plain text.
+  /// Returns the TLS context, or nil for a plaintext connection.
   private func tlsContext(for endpoint: StoreEndpoint) throws(CallFailure) -> TLSContext? {
     guard endpoint.isSecure ?? credentials.requiresTLS else { return nil }
     do {
@@ -58,7 +58,7 @@ extension StoreCredentials {
 }
 
 private final class TransportConnection: MemberConnection {
-  /// A member that lost its leader ends streams that say so, rather than keep them silent.
+  /// With this metadata, a member that loses its leader ends the stream instead of leaving it idle.
   private static let requireLeaderMetadata: HeaderFields = ["hasleader": "true"]
 
   private let endpoint: String
@@ -73,7 +73,7 @@ private final class TransportConnection: MemberConnection {
     self.client = LoopBound(client, on: loop)
   }
 
-  /// The last reference may be dropped anywhere.
+  /// The last reference may be released on any thread.
   deinit {
     loop.submit { [client] in client.value.close() }
   }
@@ -125,7 +125,7 @@ private final class TransportConnection: MemberConnection {
     handler: @escaping (StreamEvent) -> Void
   ) -> any MemberStream {
     let stream = TransportStream(connection: self)
-    // A backup is needed most where there is no leader.
+    // A backup must also work when the cluster has no leader.
     let metadata = Self.metadata(token: token, requiresLeader: method != .snapshot)
     logger.debug("stream", ["endpoint": endpoint, "method": method.rawValue])
     stream.call = client.value.start(
@@ -146,7 +146,7 @@ private final class TransportConnection: MemberConnection {
 }
 
 private final class TransportStream: MemberStream {
-  /// Kept to the stream's end: a connection lives as long as its streams.
+  /// Retained until the stream ends, so that a connection outlives its streams.
   private var connection: TransportConnection?
   fileprivate var call: GRPCCall?
 
@@ -154,7 +154,7 @@ private final class TransportStream: MemberStream {
 
   var isEnded: Bool { connection == nil }
 
-  /// False where it had ended before.
+  /// Marks the stream as ended. Returns false if it had already ended.
   func end() -> Bool {
     guard !isEnded else { return false }
     (connection, call) = (nil, nil)

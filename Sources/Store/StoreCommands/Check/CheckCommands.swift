@@ -6,7 +6,7 @@ import HTTP
 import StoreClient
 import Transport
 
-/// The load tests of etcdctl, with its workloads and its limits for passing.
+/// etcdctl's load tests, with the same workloads and pass thresholds.
 extension StoreCommand {
   static let checkCommands: [StoreCommand] = [checkPerformance, checkDataScale]
 

@@ -47,10 +47,10 @@ struct WriteLoad: Sendable {
     }
   }
 
-  /// Connects and authenticates the clients, so that neither counts as latency. Fails if the
-  /// prefix has keys, because all of them are deleted afterwards.
+  /// Connects and authenticates the clients, so that neither counts as latency. Fails if the prefix
+  /// has keys, because the test deletes all keys under it.
   func connect(_ session: CommandSession) async throws(CommandFailure) -> [StoreClient] {
-    // If the limit stays too low, the connections report it.
+    // If the limit cannot be raised, the connection attempts report the error.
     try? Machine.raiseOpenFilesLimit()
     var request = RangeRequest(prefix: prefix)
     (request.limit, request.keysOnly) = (1, true)

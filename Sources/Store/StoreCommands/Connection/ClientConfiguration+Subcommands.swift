@@ -2,7 +2,7 @@ import Base
 import EtcdAPI
 import StoreClient
 
-/// The connection flags that only the verbs of `keelson store` take.
+/// The connection flags that only the subcommands of `keelson store` accept.
 extension ClientConfiguration {
   /// The flags of `declareSubcommandFlags`, all of which the environment may set.
   static let subcommandEnvironmentFlags = [

@@ -58,7 +58,8 @@ private struct DiffRun {
   var printer: DiffPrinter
 
   private static let pageKeys: Int64 = 500
-  /// Within etcd's limit of operations in a transaction. It splits no group of two or three keys.
+  /// The reads per transaction: within etcd's operation limit, and a multiple of 2 and 3 so that no
+  /// group of keys is split.
   private static let readsMax = 126
 
   mutating func run(watches: Bool) async throws(CommandFailure) {
@@ -153,7 +154,7 @@ private struct DiffRun {
     let (batches, sink) = AsyncStream.makeStream(of: Result<WatchBatch, StoreError>.self)
     let watches = state.target.prefixes.map { prefix in
       var request = WatchCreateRequest(prefix: prefix, startRevision: revision + 1)
-      // Progress notifications let a quiet watch resume after a compaction.
+      // Progress notifications let an idle watch resume after a compaction.
       request.progressNotify = true
       return client.watch(request)
     }

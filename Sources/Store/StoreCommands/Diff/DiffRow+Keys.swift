@@ -9,7 +9,7 @@ extension DiffRow {
   /// Compares two values of any format.
   ///
   /// A reconciler's actual value is its output and need not equal the desired value. The row
-  /// therefore also says if the desired value was written after the actual one.
+  /// therefore also shows whether the desired value was written after the actual one.
   init(key id: Bytes, desired: KeyValue?, actual: KeyValue?) {
     self.init(
       id: id, name: id.printable, desired: desired.map(Self.preview),
@@ -25,7 +25,7 @@ extension DiffRow {
     }
   }
 
-  /// Compares the keys of `keelson reconcile`, whose marker says what its last run did.
+  /// Compares the keys of `keelson reconcile`, whose marker records the result of its last run.
   init(key id: Bytes, desired: KeyValue?, actual: KeyValue?, marker: KeyValue?) {
     self.init(key: id, desired: desired, actual: actual)
     let revision = desired?.modRevision ?? 0

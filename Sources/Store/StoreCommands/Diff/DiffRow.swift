@@ -6,7 +6,7 @@ struct DiffRow: Hashable, Sendable {
   /// Empty when two prefixes are compared.
   var node = ""
   var kind = Kind.key
-  /// What follows the prefix of the row's keys, such as a pod's uid. It is unique within a kind.
+  /// The suffix of the row's keys, such as a pod's UID. It is unique within a kind.
   var id: Bytes
   var name: String
   /// A summary of each side, or nil if the side has no key.
@@ -25,7 +25,7 @@ struct DiffRow: Hashable, Sendable {
     case pod, volume, ingress, key
   }
 
-  /// The table's words for the values of `difference` that JSON output must keep.
+  /// The table text for values of `difference` that must stay unchanged in JSON output.
   private static let tableLabels = [
     "not wanted": "not desired", "newer wish not taken up": "desired is newer",
   ]

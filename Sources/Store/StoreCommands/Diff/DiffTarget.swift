@@ -2,7 +2,7 @@ import Base
 import EtcdAPI
 import KeelsonReconcilerCore
 
-/// What `store diff` compares.
+/// The keys that `store diff` compares.
 ///
 /// Keys that are compared with each other form a group: all keys of a node, or the two keys that
 /// have the same suffix after their prefixes.

@@ -5,7 +5,7 @@ import JSON
 /// The comparison of a node's desired keys with its reports. `keelson help keys` lists the keys.
 struct NodeDiff {
   private let name: String
-  /// The node's entries, by what follows `/nodes/<node>/`.
+  /// The node's entries, by the key suffix after `/nodes/<node>/`.
   private let entries: [Bytes: KeyValue]
 
   init(node: Bytes, entries: [Bytes: KeyValue]) {
@@ -64,8 +64,8 @@ struct NodeDiff {
     }
   }
 
-  /// Returns the row of a pair, with the differences that do not depend on the kind. `observedRevision` is
-  /// the revision of the desired value that the report refers to.
+  /// Returns the row of a pair, with the differences that do not depend on the kind.
+  /// `observedRevision` is the revision of the desired value that the report refers to.
   private static func row(_ kind: DiffRow.Kind, _ pair: Pair, observedRevision: Int64?) -> DiffRow {
     var row = DiffRow(kind: kind, id: pair.id, name: pair.id.text)
     row.details["desired"] = pair.desired?.json ?? .null

@@ -4,7 +4,7 @@ import Linux
 import Protobuf
 import StoreClient
 
-/// The users, roles and auth setting of an etcd.
+/// The users, roles and auth setting of an etcd cluster.
 ///
 /// They are read from a snapshot, because no other call returns the password hashes.
 struct AuthRecords {
@@ -95,7 +95,7 @@ struct AuthRecords {
     roles.sort { $0.name < $1.name }
   }
 
-  /// Whether `source` still has these records. etcd 3.4 cannot tell, which counts as a change.
+  /// Whether `source` still has these records. Always false for etcd 3.4, which has no AuthStatus.
   func areCurrent(in source: ImportPeer) async -> Bool {
     guard let status = try? await source.client.auth(AuthStatusRequest()) else { return false }
     return status.authRevision == revision && status.enabled == isEnabled

@@ -3,14 +3,14 @@ import EtcdAPI
 import Protobuf
 import StoreClient
 
-/// One of the stores that a command copies between. Its failures say which one it is.
+/// The source or target store of a copy. Its failures include its name.
 struct ImportPeer: Sendable {
   let name: String
   let client: StoreClient
-  /// Returns the advice for an error if it differs from the usual one.
+  /// Returns a hint for an error, or nil to use the default hint.
   private let hint: @Sendable (StoreError) -> String?
 
-  /// The first key, and as a range's end the end of all keys.
+  /// The smallest key. As a range end, it means the end of the key space.
   static let zeroKey = Bytes([0])
 
   init(
@@ -47,7 +47,7 @@ struct ImportPeer: Sendable {
 
   /// Reads the keys with a prefix at a revision, and passes each page and its request to `body`.
   ///
-  /// etcd counts all further keys for each page, so pages grow until they have some megabytes.
+  /// etcd counts all remaining keys for each page, so the page size grows to several megabytes.
   func readPages(
     of prefix: Bytes = Bytes(), at revision: Int64,
     _ body: (RangeRequest, RangeResponse) async throws(CommandFailure) -> Void

@@ -3,17 +3,18 @@ import EtcdAPI
 import Protobuf
 import StoreClient
 
-/// Moves the keys of a running etcd into an empty store, under the revisions that they have there.
+/// Imports the keys of a running etcd cluster into an empty store, preserving their revisions.
 ///
-///     copy --> compare --> follow by a watch --Enter, and a quiet second--> users --> leases
+///     copy --> compare --> watch --Enter, and one idle second--> users --> leases
 ///
-/// It only reads from etcd. One that was interrupted behind its copy goes on with the comparison.
+/// It only reads from etcd. An import that was interrupted after the copy resumes with the
+/// comparison.
 struct StoreImport {
   private let source: ImportPeer
   private let target: ImportPeer
   private let console: CommandConsole
   private let readAuth: () async throws(CommandFailure) -> AuthRecords
-  /// How many changes the target has, and its revision.
+  /// The number of changes that the target has applied, and its revision.
   private var changes: Int64 = 0
   private var revision: Int64 = 0
 
@@ -25,7 +26,7 @@ struct StoreImport {
   private static let requestBytes = 512 << 10
   private static let leasesPerRequest = 10_000
   private static let tick = Duration.milliseconds(100)
-  /// For so many ticks etcd must have no write before the cut-over.
+  /// The number of ticks for which etcd must have no writes before the cut-over.
   private static let requiredIdleTicks = 10
 
   private enum Input: Sendable {
@@ -109,7 +110,7 @@ struct StoreImport {
 
   private func printLine(_ line: String) { console.write(Bytes(line + "\n")) }
 
-  /// The store takes changes in the order of their revisions, so all keys are read first.
+  /// The store requires changes in revision order, so all keys are read and sorted first.
   private mutating func copy(at copiedRevision: Int64) async throws(CommandFailure) {
     printLine("Copying revision \(copiedRevision).")
     var pairs: [KeyValue] = []
@@ -132,7 +133,7 @@ struct StoreImport {
     return count
   }
 
-  /// Applies etcd's changes until the cut-over is wanted and no more come.
+  /// Applies etcd's changes until the cut-over is requested and etcd is idle.
   private mutating func follow(waitsForEnter: Bool) async throws(CommandFailure) {
     let (inputs, sink) = AsyncStream<Input>.makeStream()
     let inputTask = Task { [source, console, revision] in
@@ -192,7 +193,7 @@ struct StoreImport {
     }
   }
 
-  /// Gives each of etcd's leases the time that it has left, and returns how many there are.
+  /// Copies etcd's leases with their remaining TTLs, and returns their number.
   private mutating func copyLeases() async throws(CommandFailure) -> Int {
     let listed = try await source.call { (client) async throws(StoreError) in
       try await client.leases()

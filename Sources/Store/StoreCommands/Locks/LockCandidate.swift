@@ -31,7 +31,7 @@ package struct LockCandidate: Sendable {
   /// Creates the key and waits until no older one exists. Returns the key as it was read then.
   /// Fails with `leaseExpired` if the key is deleted first.
   package func acquire(value: Bytes) async throws(StoreError) -> RangeResponse {
-    // Only after its first renewal does the client know when the lease expires.
+    // The client knows when the lease expires only after its first renewal.
     for await _ in firstRenewal.stream {}
     guard !Task.isCancelled else { throw .cancelled }
     let created = try await create(value: value)

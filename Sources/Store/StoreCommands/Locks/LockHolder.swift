@@ -97,7 +97,7 @@ struct LockHolder {
       case .signal(let signal):
         guard isHeld else { throw CommandFailure(.cancelled) }
         guard let child else { return }
-        // The lock is held until the program has exited. If the signal fails, it has.
+        // The lock is held until the program has exited. If signaling fails, it has already exited.
         try? hasOwnGroup ? Process.signalGroup(child.pid, signal) : child.signal(signal)
       case .failed(let error):
         guard let child else { throw failure(error) }

@@ -2,7 +2,7 @@ import Base
 import Cryptography
 import Linux
 
-/// How a member hashes passwords and issues tokens: `--auth-token` and its companions.
+/// How a member hashes passwords and issues tokens: `--auth-token` and related flags.
 struct AuthOptions: Equatable, Sendable {
   /// The key for JWTs; nil for simple tokens.
   private(set) var key: TokenKey?
@@ -15,7 +15,7 @@ struct AuthOptions: Equatable, Sendable {
   let warnings: [String]
   /// Whether a client certificate's CN names a user.
   let trustsCommonName: Bool
-  /// The value of `--auth-token`, which stands for the key in comparisons.
+  /// The value of `--auth-token`, which is compared instead of the key.
   private let tokenFlag: String
 
   static func == (left: Self, right: Self) -> Bool {

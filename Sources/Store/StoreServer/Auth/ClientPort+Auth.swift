@@ -7,12 +7,12 @@ import Linux
 import Protobuf
 import StoreServerCore
 
-/// Tokens and passwords, for gRPC and the JSON gateway alike.
+/// Token and password handling, shared by gRPC and the JSON gateway.
 extension ClientPort {
   private static let tokenField: Bytes = "token"
   private static let authorizationField: Bytes = "authorization"
 
-  /// Returns the identity of a certificate with the user of the call's token, if it has one.
+  /// Returns the certificate's identity, with the user from the call's token if there is one.
   func addingUser(of metadata: HeaderFields, to certificate: ClientIdentity?) -> ClientIdentity? {
     guard let token = metadata[Self.tokenField] ?? metadata[Self.authorizationField],
       !token.isEmpty, let owner
@@ -23,8 +23,8 @@ extension ClientPort {
     return identity
   }
 
-  /// Whether a certificate's CN names a user. That of a node never does, so that the CA for nodes
-  /// cannot issue a certificate for the user root.
+  /// Whether a certificate's CN names a user. A node's CN never does, so that the node CA cannot
+  /// issue a certificate for the user root.
   func namesUser(_ certificate: ClientIdentity) -> Bool {
     trustsCommonName && !certificate.commonName.isEmpty
       && certificate.organizations != [CertificateRoles.node]

@@ -23,7 +23,8 @@ final class PasswordWorkers {
     let completion: (Outcome) -> Void
   }
 
-  /// Further jobs are refused. At the default cost, one thread needs a minute for so many.
+  /// The queue limit, beyond which jobs are rejected. It is a minute of work for one thread at the
+  /// default cost.
   private static let waitingMax = 1_024
 
   private let loop: EventLoop
@@ -78,7 +79,8 @@ final class PasswordWorkers {
       return .request(request)
     }
     guard let issuer else { return .rejected(.authenticationFailed) }
-    // An unknown user takes as long as a wrong password, so the time does not tell who exists.
+    // An unknown user takes as long as a wrong password, so timing does not reveal which users
+    // exist.
     if hash.isEmpty { _ = Bcrypt.hash(job.password, cost: cost) }
     guard Bcrypt.matches(job.password, hash: hash) else { return .rejected(.authenticationFailed) }
     guard let token = issuer.token(for: user, revision: revision, at: Machine.wallTime()) else {

@@ -3,11 +3,11 @@ import Cryptography
 import JSON
 import KVStore
 
-/// Issues tokens, and tells which user a token names.
+/// Issues authentication tokens and maps them to users.
 ///
-/// Both kinds are JWTs with etcd's claims. A simple token is signed with the store's own secret, so
-/// every member accepts it, and each use extends its life at that member. Whether the user still
-/// has the same password is decided with each request, by the key space.
+/// Simple and JWT tokens are both JWTs with etcd's claims. A simple token is signed with the
+/// store's own secret, so every member accepts it, and each use extends its lifetime on that
+/// member. For each request, the key space checks that the user's password has not changed.
 struct StoreAuthTokens {
   /// Everything that a worker thread needs to issue a token.
   struct Issuer: Sendable {
@@ -26,11 +26,12 @@ struct StoreAuthTokens {
 
   private struct Verified {
     let user: ClientIdentity.User
-    /// In wall milliseconds.
+    /// The expiry time, in wall-clock milliseconds.
     var expiry: Int64
   }
 
-  /// With more tokens than this the expired ones are dropped, and all if that frees too few.
+  /// The cache size at which expired tokens are evicted. If that frees too few, the cache is
+  /// cleared.
   private static let verifiedMax = 65_536
 
   private let configuredKey: TokenKey?

@@ -4,11 +4,11 @@ import EtcdAPI
 import Protobuf
 import StoreServerCore
 
-/// Follows the backups that clients read, to end each with its SHA-256 as etcd does.
+/// Computes the SHA-256 of each backup stream, which is sent as its last message, as in etcd.
 struct BackupChecksums {
   private var digests: [RequestOrigin: Digest] = [:]
 
-  /// Takes a SnapshotResponse of the core's.
+  /// Adds a SnapshotResponse from the core to the checksum.
   mutating func update(_ message: Bytes, to origin: RequestOrigin) {
     let digest = digests[origin] ?? Digest(.sha256)
     digests[origin] = digest
@@ -19,7 +19,7 @@ struct BackupChecksums {
     }
   }
 
-  /// Forgets a backup, and returns the message that would end it; nil for any other call.
+  /// Stops tracking a backup and returns its checksum message. Returns nil for other calls.
   @discardableResult
   mutating func finish(_ origin: RequestOrigin) -> Bytes? {
     guard let digest = digests.removeValue(forKey: origin) else { return nil }

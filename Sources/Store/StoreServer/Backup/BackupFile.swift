@@ -3,7 +3,7 @@ import Cryptography
 import KVStore
 import Linux
 
-/// A backup on disk, of Keelson or etcd: a bbolt file, and behind it its SHA-256.
+/// A Keelson or etcd backup on disk: a bbolt file followed by its SHA-256.
 public final class BackupFile {
   public let path: String
   private let file: FileDescriptor
@@ -11,11 +11,11 @@ public final class BackupFile {
   private let imageBytes: UInt64
   private let hasChecksum: Bool
 
-  /// What `snapshot status` prints.
+  /// The information that `snapshot status` prints.
   public struct Status: Equatable, Sendable {
     public let hash: UInt32
     public let revision: Int64
-    /// Keys that exist at that revision.
+    /// The number of keys at that revision.
     public let keys: Int
     public let bytes: UInt64
   }
@@ -32,12 +32,12 @@ public final class BackupFile {
     } catch {
       throw .system(path, error)
     }
-    // Pages have a multiple of 512 bytes, which is how etcd tells too.
+    // Page sizes are multiples of 512 bytes. etcd detects the checksum in the same way.
     hasChecksum = size % 512 == Self.checksumBytes
     imageBytes = hasChecksum ? size - Self.checksumBytes : size
   }
 
-  /// Reads all of it, and so fails for any file that could not be restored.
+  /// Reads the entire file, so it fails for any backup that could not be restored.
   public func status() throws(RestoreError) -> Status {
     let reader = try reader()
     if hasChecksum { try verifyChecksum() }

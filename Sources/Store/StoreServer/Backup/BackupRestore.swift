@@ -5,24 +5,24 @@ import KVStore
 import Linux
 import StoreServerCore
 
-/// `keelson store snapshot restore`: makes one member's data directory out of a backup.
+/// `keelson store snapshot restore`: creates one member's data directory from a backup.
 ///
-/// The directory is built beside its place and renamed when it is whole.
+/// The files are built in a staging directory and moved into place when they are complete.
 public struct BackupRestore {
   private let values: FlagValues
   private let directory: String
 
-  /// What was made.
+  /// The result of a restore.
   public struct Outcome: Sendable {
     public let directory: String
     public let keys: Int
-    /// The backup's revision, and the one at which the member begins.
+    /// The backup's revision, and the revision at which the member starts.
     public let revisions: (backup: Int64, first: Int64)
-    /// Where `--in-place` has put the directory that was there.
+    /// The directory to which `--in-place` moved the old data.
     public let oldDataDirectory: String?
   }
 
-  /// The names are those of `etcdutl snapshot restore`.
+  /// The flags, named as in `etcdutl snapshot restore`.
   public static let flags: FlagSet = {
     var flags = FlagSet(command: "keelson store snapshot restore", operands: "FILE")
     flags.declare(
@@ -85,7 +85,7 @@ public struct BackupRestore {
     let (keys, revision) = (state.keyCount, state.revision)
     let clusterIdentity = Self.restoredClusterIdentity(
       planned, hash: try backup.statusHash(of: reader), skipped)
-    // A second restore would hand out the revisions of the first again, under the same id.
+    // A second restore would reuse the revisions of the first under the same cluster ID.
     if isInPlace, clusterIdentity.identity == planned.identity {
       throw .restoredBefore(directory, skipped: skipped)
     }
@@ -105,7 +105,7 @@ public struct BackupRestore {
       oldDataDirectory: oldDataDirectory)
   }
 
-  // MARK: - Whose directory it is to be
+  // MARK: - Member identity
 
   private func lockDirectory() throws(StartError) -> LockedDirectory {
     guard Files.exists(directory) else { throw .dataDirectory(directory, .notFound) }
@@ -139,8 +139,8 @@ public struct BackupRestore {
     }
   }
 
-  /// The cluster's id follows from the backup, the skipped revisions and the members, and from
-  /// nothing else. So all that are restored alike agree, and refuse those that are not.
+  /// Derives the cluster ID only from the backup, the revision bump and the members. Members that
+  /// are restored identically therefore agree on it, and reject all others.
   private static func restoredClusterIdentity(
     _ planned: ClusterIdentity, hash: UInt32, _ skipped: Int64
   ) -> ClusterIdentity {
@@ -165,8 +165,8 @@ public struct BackupRestore {
 
   private static let stagingName = "restoring"
 
-  /// Refuses to write in the clear what was encrypted, or to come to revisions that were handed
-  /// out. A directory that cannot be read tells neither, and may be why one restores.
+  /// Rejects a restore that would store encrypted data as plaintext, or reuse revisions. An
+  /// unreadable directory passes, because that may be the reason for the restore.
   private func checkExistingData(
     _ encryption: Encryption, revision: Int64, skipped: Int64
   ) throws(RestoreError) {
@@ -238,7 +238,7 @@ public struct BackupRestore {
 }
 
 extension ClusterIdentity {
-  /// The least that making a directory needs.
+  /// The minimal configuration that is needed to create a data directory.
   var memberConfiguration: MemberConfiguration {
     let localMember = MemberConfiguration.InitialMember(id: identity.member, name: "", peerURLs: [])
     var configuration = MemberConfiguration(

@@ -8,19 +8,19 @@ public enum RestoreError: Error {
   case checksumMissing(String)
   case checksumWrong(String)
   case backup(String, BackupError)
-  /// The backup is one of etcd, and nobody has said who may do what.
+  /// The backup is from etcd, and `--certificate-roles` was not given.
   case rolesUnknown(String)
   case directoryNotEmpty(String)
-  /// `--in-place` names a directory that does not tell whose it is.
+  /// The directory for `--in-place` has no member ID and member list.
   case noMember(String)
-  /// The directory was last restored from this backup, skipping as many revisions.
+  /// The directory was last restored from this backup with the same revision bump.
   case restoredBefore(String, skipped: Int64)
-  /// The directory has handed out revisions that the restored one would come to again.
+  /// The restored store would reuse revisions that the directory has already issued.
   case revisionsInUse(String, reached: Int64, suggestedBump: Int64)
   /// The directory is encrypted, and no key file was given.
   case keyFileNeeded(String)
   case flags(ConfigurationError)
-  /// The roles' file or the data directory failed, as they can at a member's start.
+  /// An error in the roles file or the data directory that can also occur at startup.
   case start(description: String)
 }
 

@@ -146,7 +146,7 @@ extension ClientPort {
       })
   }
 
-  /// Returns the response to a request that the HTTP server refuses itself.
+  /// Returns the response to a request that the HTTP server itself rejects.
   func rejection(_ status: StatusCode, of request: HTTPRequest?) -> HTTPRejection {
     guard status == .contentTooLarge, let request, gateway.isEnabled,
       GatewayRoute.isGatewayPath(request.target)

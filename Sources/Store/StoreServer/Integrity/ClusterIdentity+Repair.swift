@@ -9,7 +9,8 @@ extension ClusterIdentity {
   /// The files that hold the member's identity, by name.
   var files: [String: Bytes] { ["member": identity.encoded, "peers": encoded] }
 
-  /// Rewrites the file `member` or `peers` if it is damaged. Each holds the IDs of the other.
+  /// Rewrites the file `member` or `peers` if it is damaged. Both contain the cluster and member
+  /// IDs.
   static func repairFiles(_ configuration: StoreConfiguration, disk: any Disk, _ logger: Logger)
     throws(StartError)
   {
@@ -36,7 +37,7 @@ extension ClusterIdentity {
       (.success(let identity?), .success(nil)):
       var clusterIdentity = ClusterIdentity(bootstrapping: configuration)
       if clusterIdentity.identity != identity {
-        // The replicated roster replaces this one once it is loaded or received from a peer.
+        // The replicated member list replaces this one once it is loaded or received from a peer.
         var members = clusterIdentity.memberList.members
         for index in members.indices
         where members[index].id == clusterIdentity.identity.member.value {

@@ -96,7 +96,7 @@ final class Scrubber {
     }
   }
 
-  /// Errors such as a lack of file descriptors say nothing about the file, so they do not fail it.
+  /// Errors such as a lack of file descriptors do not indicate damage, so the check passes.
   private static func passes(_ check: () throws -> Bool) -> Bool {
     do {
       return try check()

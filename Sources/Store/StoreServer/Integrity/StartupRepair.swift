@@ -10,7 +10,7 @@ import WAL
 ///
 ///     damaged checkpoint --> copy files from a peer --> restart under the same ID
 ///     damaged log --> the other members replace this one --> `MemberRebuild`
-///     no other member --> refuse to start, or discard the log if the operator asks for it
+///     no other member --> fail to start, or discard the log if the operator requests it
 final class StartupRepair {
   private let configuration: StoreConfiguration
   private let memberConfiguration: MemberConfiguration

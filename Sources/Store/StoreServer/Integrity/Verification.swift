@@ -10,7 +10,7 @@ public struct Verification: Sendable {
   public private(set) var damage: [String] = []
   /// The reasons why some or all files could not be checked.
   public private(set) var errors: [String] = []
-  /// What the directory contains. Empty if there is damage or an error.
+  /// A description of the directory's contents. Empty if there is damage or an error.
   public private(set) var summary: [String] = []
 
   public static let flags: FlagSet = {
@@ -105,7 +105,7 @@ public struct Verification: Sendable {
     }
   }
 
-  /// Checks the files `member` and `peers`, and returns what they say.
+  /// Checks the files `member` and `peers`, and returns the cluster identity that they contain.
   private mutating func checkIdentity(
     _ path: String, on disk: ReadOnlyDisk
   ) throws(StartError) -> ClusterIdentity {

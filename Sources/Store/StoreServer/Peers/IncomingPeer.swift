@@ -4,9 +4,9 @@ import KVStore
 import Linux
 import Transport
 
-/// A connection that a peer dialled: its hello, then its frames.
+/// A connection from a peer, which sends a `PeerHello` and then frames.
 final class IncomingPeer: ChannelDelegate {
-  /// Who dialled; nil before an accepted hello.
+  /// The peer's ID, or nil until its hello is accepted.
   private(set) var peer: NodeID?
   private let connectionID: UInt64
   private unowned let transport: PeerTransport
@@ -72,7 +72,7 @@ final class IncomingPeer: ChannelDelegate {
       cluster: transport.cluster, from: transport.local, to: hello.from, verdict: verdict)
     var buffer = ByteBuffer()
     PeerWire.write(response.encoded, into: &buffer)
-    // A member that was away may know only the predecessors of all who are there now.
+    // A member that was offline for long may know only members that have since been replaced.
     if isMemberListQuery || verdict == .otherMember {
       PeerWire.write(transport.currentMemberList().encoded, into: &buffer)
     }

@@ -6,14 +6,14 @@ import Protobuf
 import StoreServerCore
 import Transport
 
-/// Asks one member who the members are, on behalf of one that has no identity yet.
+/// Requests the member list from one member, for a process that has no member ID yet.
 ///
-///     hello of nobody --> its hello, its roster, the end
+///     hello without an ID --> the member's hello, the member list, connection closed
 final class MemberListQuery: ChannelDelegate {
   struct Response {
     let cluster: UInt64
     let member: NodeID
-    /// Only members that have started have a name in it.
+    /// The member list. Only members that have started have a name.
     let memberList: MemberList
   }
 
@@ -38,7 +38,7 @@ final class MemberListQuery: ChannelDelegate {
 
   var isFinished: Bool { channel == nil }
 
-  /// Says why there is no answer.
+  /// The URL and the reason why there is no response.
   var failureDescription: String { "\(url): \(reason)" }
 
   func cancel() {

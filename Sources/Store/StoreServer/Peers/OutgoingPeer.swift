@@ -5,9 +5,9 @@ import Linux
 import StoreServerCore
 import Transport
 
-/// The connection that this member dialled to one peer, and dials again whenever it is gone.
+/// The outgoing connection to one peer, which is redialed whenever it closes.
 ///
-///     waiting -> resolving -> dialling -> greeting -> connected -> waiting ...
+///     waiting -> resolving -> dialing -> handshaking -> connected -> waiting ...
 final class OutgoingPeer: ChannelDelegate {
   let peer: NodeID
   private var name: String
@@ -20,19 +20,20 @@ final class OutgoingPeer: ChannelDelegate {
   private var nextURL = 0
   private var delay = PeerTransport.TransportLimits.redialFirst
   private var handshakeTimer: LoopTimer?
-  /// What the last attempt ended with, so that the log tells each reason once.
+  /// The last failure that was logged, so that each reason is logged only once.
   private var lastFailureReason = ""
-  /// Set while output waits for the peer.
+  /// Tracks the peer's read progress while there is unsent output.
   private var readerWatch: PeerProgressMonitor?
   private var isDropping = false
   /// Whether the peer's URLs have changed since the current connection was dialed.
   private var hasNewURLs = false
-  /// Frames wait here while this attempt catches up with the peer's own connection; otherwise nil.
-  /// An answer to its first words, such as a vote, would else be lost and cost a time-out.
+  /// Frames buffered while this member is still dialing a peer that has already connected to it;
+  /// otherwise nil. Without this, a response to the peer's first message, such as a vote, would be
+  /// lost and cause a timeout.
   private var buffered: (frames: [[Bytes]], byteCount: Int)?
 
   private enum State {
-    /// Until the timer dials; nil: until `dial`.
+    /// Waiting for the redial timer, or for `dial` if there is no timer.
     case waiting(LoopTimer?)
     case resolving
     case dialing(Channel)
@@ -51,7 +52,8 @@ final class OutgoingPeer: ChannelDelegate {
     self.transport = transport
   }
 
-  /// A connection that stands is kept: the peer may not have moved yet.
+  /// Updates the peer's name and URLs. An established connection is kept, because the peer may not
+  /// have moved yet.
   func update(name: String, urls: [MemberURL]) {
     self.name = name
     guard urls != self.urls else { return }
@@ -91,8 +93,9 @@ final class OutgoingPeer: ChannelDelegate {
     PeerWire.writeHeader(of: frame, into: &scratch)
     channel.write(&scratch)
     for chunk in frame { channel.write(chunk) }
-    // The member's promises have to be a connection's first frame. What waited follows at once,
-    // since forwarded writes that are overtaken count as repeated.
+    // This member's disk watermark must be the first frame on a connection. The buffered frames
+    // follow immediately, because forwarded writes that arrive out of order are treated as
+    // duplicates.
     buffered.take()?.frames.forEach(send)
   }
 
@@ -122,9 +125,10 @@ final class OutgoingPeer: ChannelDelegate {
     }
   }
 
-  // MARK: - Dialling
+  // MARK: - Dialing
 
-  /// The peer is alive: it has just dialled us.
+  /// Dials immediately, because the peer has just connected to this member and is therefore
+  /// running.
   func handleIncomingConnection() {
     // The peer has restarted at its new address. Nothing closes a connection to an address that no
     // longer exists, and TCP would take minutes to time out.
@@ -155,7 +159,7 @@ final class OutgoingPeer: ChannelDelegate {
       guard case .resolving = state else { return }
       switch outcome {
       case .success(let addresses):
-        // The best one first, another one at each further attempt.
+        // Try the preferred address first, and the next one at each further attempt.
         connect(to: addresses[max(0, nextURL - 1) / urls.count % addresses.count], url)
       case .failure(let error): retry(because: "cannot resolve \(host): \(error)")
       }
@@ -227,7 +231,8 @@ final class OutgoingPeer: ChannelDelegate {
       guard let first = payloads.first else { return }
       let response = try PeerHello(decoding: first)
       handleHelloResponse(response, on: channel)
-      // It leaves in one write with the answer. Where it comes apart, the next attempt brings it.
+      // The member list is sent in one write with the response. If it arrives separately, the next
+      // attempt gets it.
       if response.verdict == .otherMember, payloads.count > 1 {
         transport.onMemberList(try MemberList(decoding: payloads[1]))
       }

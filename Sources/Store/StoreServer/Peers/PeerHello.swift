@@ -1,25 +1,25 @@
 public import Base
 import StoreServerCore
 
-/// The first payload on a peer connection: the dialler names itself and whom it wants, the
-/// acceptor answers with its own, or with the reason why it hangs up.
+/// The handshake message of a peer connection. The dialer sends its own ID and the one that it
+/// expects. The acceptor responds with its own ID, and accepts or rejects the connection.
 public struct PeerHello: Equatable, Sendable {
   public enum Verdict: UInt16, Hashable, Sendable, CaseIterable {
     case accepted = 0
     /// The acceptor belongs to another cluster.
     case otherCluster = 1
-    /// The acceptor is another member than the one that was dialled.
+    /// The acceptor is not the member that the dialer expected.
     case otherMember = 2
-    /// The dialler is no member of the acceptor's cluster.
+    /// The dialer is not a member of the acceptor's cluster.
     case unknownMember = 3
-    /// The dialler was removed from the acceptor's cluster.
+    /// The dialer was removed from the acceptor's cluster.
     case removed = 4
   }
 
   public let cluster: UInt64
   public let from: NodeID
   public let to: NodeID
-  /// A dialler always says `.accepted`.
+  /// The acceptor's decision. A dialer always sends `.accepted`.
   public let verdict: Verdict
 
   public init(cluster: UInt64, from: NodeID, to: NodeID, verdict: Verdict = .accepted) {
@@ -29,18 +29,18 @@ public struct PeerHello: Equatable, Sendable {
     self.verdict = verdict
   }
 
-  /// Returns the hello of somebody who is no member yet, or who wants a successor for the member
-  /// that it was. The answer is followed by the roster.
+  /// Returns the hello of a process that is not a member yet, or that requests a replacement for
+  /// its former member ID. The response is followed by the member list.
   static func memberListQuery(replacing former: MemberIdentity?) -> PeerHello {
     PeerHello(cluster: former?.cluster ?? 0, from: former?.member ?? NodeID(0), to: NodeID(0))
   }
 
   var isMemberListQuery: Bool { to == NodeID(0) }
 
-  /// "KEELPEER": nothing else that dials by mistake starts with it.
+  /// "KEELPEER", which distinguishes a peer from a client that connects by mistake.
   static let magic: UInt64 = 0x5245_4550_4C45_454B
   public static let version: UInt16 = 1
-  /// Exactly so many bytes.
+  /// The exact size of an encoded hello.
   public static let encodedBytes = 36
 
   public var encoded: Bytes {
@@ -76,7 +76,7 @@ public struct PeerHello: Equatable, Sendable {
     }
   }
 
-  /// What an acceptor answers to this hello.
+  /// Returns the acceptor's verdict on this hello.
   public func evaluate(
     by local: NodeID, of cluster: UInt64, members: [NodeID], removed: [NodeID] = []
   ) -> Verdict {

@@ -1,7 +1,7 @@
 import Base
 import EventLoop
 
-/// Counts what passes between this member and each of its peers, under etcd's names.
+/// The traffic metrics of each peer, with etcd's metric names.
 final class PeerMetrics {
   struct Peer {
     let sentBytes: Counter

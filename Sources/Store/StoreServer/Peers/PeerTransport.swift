@@ -7,19 +7,19 @@ package import Linux
 package import StoreServerCore
 import Transport
 
-/// What the peer transport tells the server, on the loop's thread.
+/// Receives the events of the peer transport, on the event loop's thread.
 package protocol PeerTransportDelegate: AnyObject {
-  /// Frames to the peer flow from now on.
+  /// Called when frames can be sent to the peer.
   func peerConnected(_ peer: NodeID)
   func peerDisconnected(_ peer: NodeID)
   func peerReceived(_ frame: Bytes, from peer: NodeID)
 }
 
-/// Frames to and from the other members.
+/// Sends frames to the other members and receives theirs.
 ///
-/// Each member dials every other and sends on the connections that it dialled; it receives on those
-/// that were dialled by others. So each direction has one connection at most, and either end alone
-/// can tell that it is gone. With TLS both ends verify each other by the peers' authority.
+/// Each member dials every other member. It sends only on the connections that it dialed, and
+/// receives on those that it accepted. Each direction thus has at most one connection, and either
+/// end can detect its loss. With TLS, both ends verify each other against the peer CA.
 package final class PeerTransport: Network {
   let loop: EventLoop
   private(set) var local: NodeID
@@ -27,13 +27,13 @@ package final class PeerTransport: Network {
   let logger: Logger
   var handshakeWarnings = WarningLimiter()
   let channelSettings: ChannelSettings
-  /// Answers the inquiry of somebody who wants to join.
+  /// Returns the member list, for the query of a process that is joining.
   var currentMemberList: () -> MemberList = { MemberList() }
-  /// Runs when a peer says that this member was removed.
+  /// Called when a peer reports that this member was removed.
   var onRemoval: () -> Void = {}
-  /// Runs when a peer whose disk is an older copy asks for a successor.
+  /// Called when a peer with outdated data requests a new member ID.
   var onReplacementRequest: (NodeID) -> Void = { _ in }
-  /// Takes the roster of a member that has answered in the place of the one that was dialled.
+  /// Called with the member list of a member that responded instead of the one that was dialed.
   var onMemberList: (MemberList) -> Void = { _ in }
   private let initialCluster: InitialCluster
   private let workers: WorkerPool
@@ -41,23 +41,25 @@ package final class PeerTransport: Network {
   private let acceptSettings: ChannelSettings
   private var outgoing: [NodeID: OutgoingPeer] = [:]
   private var listeners: [TCPListener] = []
-  /// Accepted connections by number, those without a hello included.
+  /// The accepted connections by ID, including those that have not sent a hello.
   private var incoming: [UInt64: IncomingPeer] = [:]
   private var nextIncoming: UInt64 = 1
   private(set) weak var delegate: (any PeerTransportDelegate)?
   private var stallTimer: RepeatingTimer?
 
   enum TransportLimits {
-    /// Unsent bytes to one peer; Raft's flow control keeps below it while the peer takes them.
+    /// The limit on unsent bytes to one peer. Raft's flow control stays below it while the peer
+    /// reads.
     static let queueBytesMax = 64 << 20
-    /// Bytes for a peer that has dialled us, while our own connection to it is being made.
+    /// The limit on bytes buffered for a peer that has connected, while this member is still
+    /// dialing it.
     static let bufferedBytesMax = 1 << 20
     static let helloTimeout = Duration.seconds(5)
     static let redialFirst = Duration.milliseconds(50)
     static let redialMax = Duration.seconds(1)
-    /// A peer that takes no byte for so long is dialled anew.
+    /// The time without read progress after which a peer is redialed.
     static let stallTimeout = Duration.seconds(5)
-    /// Accepted connections without a hello. Each peer has at most one more.
+    /// The limit on accepted connections that have not sent a hello.
     static let unidentifiedMax = 48
   }
 
@@ -97,12 +99,13 @@ package final class PeerTransport: Network {
     return (dial, accept)
   }
 
-  /// Takes the ids of the data directory in place of those of the flags; before `dialAll`.
+  /// Uses the IDs from the data directory instead of those from the flags. Call it before
+  /// `dialAll`.
   func setIdentity(_ identity: MemberIdentity) {
     (cluster, local) = (identity.cluster, identity.member)
   }
 
-  /// Dials those who have come, and hangs up on those who have gone.
+  /// Dials added members and disconnects from removed ones.
   func update(_ peers: Peers) {
     removedMembers = peers.removed
     updatePeers(to: peers.members)
@@ -127,8 +130,8 @@ package final class PeerTransport: Network {
     }
   }
 
-  /// The flags' URLs for its name are tried too. So members that all have moved, and cannot commit
-  /// their new addresses, find each other.
+  /// Returns a member's URLs, followed by those that the flags give for its name. This lets members
+  /// find each other when all have moved and cannot commit their new addresses.
   private func urls(of member: Member) -> [MemberURL] {
     let listed = MemberURL.all(of: member)
     let flags = initialCluster.member(named: member.name)?.peerURLs ?? []
@@ -147,7 +150,7 @@ package final class PeerTransport: Network {
     listeners.append(listener)
   }
 
-  /// Begins to dial the other members.
+  /// Starts dialing the other members.
   package func dialAll() {
     for peer in outgoing.values { peer.dial() }
     stallTimer = loop.scheduleRepeating(every: .seconds(1)) { [self] in
@@ -155,23 +158,23 @@ package final class PeerTransport: Network {
     }
   }
 
-  /// Queues a frame; drops it where the peer takes none, or its queue is full.
+  /// Queues a frame, or drops it if the peer is not connected or its queue is full.
   package func send(_ frame: [Bytes], to peer: NodeID) {
     outgoing[peer]?.send(frame)
   }
 
-  /// Whether a connection to the peer stands, or frames wait for one that is about to.
+  /// Whether the peer is connected, or frames are being buffered for a connection in progress.
   package func acceptsFrames(for peer: NodeID) -> Bool { outgoing[peer]?.acceptsFrames ?? false }
 
   func isConnected(to peer: NodeID) -> Bool { outgoing[peer]?.isConnected ?? false }
 
-  /// Peers to whom frames flow.
+  /// The number of peers with an established outgoing connection.
   package var connectedCount: Int { outgoing.values.count { $0.isConnected } }
 
   package func close() {
     stallTimer?.cancel()
     for listener in listeners { listener.close() }
-    // A port is free when its listener's last reference goes.
+    // A port is released only with the last reference to its listener.
     listeners.removeAll()
     for peer in outgoing.values { peer.close() }
     for peer in incoming.values { peer.close() }
@@ -180,7 +183,8 @@ package final class PeerTransport: Network {
   private func accept(
     _ socket: consuming Socket, from address: SocketAddress, settings: ChannelSettings
   ) {
-    // A member sends its hello at once. Closing the oldest keeps idle clients from blocking it.
+    // A member sends its hello immediately. Closing the oldest connection keeps idle clients from
+    // blocking it.
     let unidentified = incoming.filter { $0.value.peer == nil }.keys
     if unidentified.count >= TransportLimits.unidentifiedMax, let oldest = unidentified.min() {
       incoming.removeValue(forKey: oldest)?.close()
@@ -198,7 +202,8 @@ package final class PeerTransport: Network {
 
   // MARK: - From incoming connections
 
-  /// The answer to a hello. An accepted peer's older connection is dead, or it would not dial.
+  /// Returns the verdict on a hello. Closes an accepted peer's older connection, which must be dead
+  /// if the peer dials again.
   func evaluate(_ hello: PeerHello, on connectionID: UInt64) -> PeerHello.Verdict {
     let verdict = hello.evaluate(
       by: local, of: cluster, members: Array(outgoing.keys), removed: removedMembers)

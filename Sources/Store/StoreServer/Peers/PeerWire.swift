@@ -1,14 +1,14 @@
 public import Base
 import StoreServerCore
 
-/// How members talk on the peer port.
+/// The framing of the peer protocol.
 ///
 /// Each frame is its payload's length (4 bytes), the payload's CRC32C (4 bytes) and the payload.
 /// The first payload in each direction is a `PeerHello`. TCP's checksum misses one error in 65,536,
 /// so every frame has its own; integers are little-endian.
 public enum PeerWire {
   public static let headerBytes = 8
-  /// Larger lengths are refused before a byte of the payload is kept.
+  /// The maximum payload size. A larger length is rejected before any payload is buffered.
   public static let payloadBytesMax = MemberLimits.requestBytesCeiling + (2 << 20)
 
   public static func write(_ payload: Bytes, into buffer: inout ByteBuffer) {
@@ -17,7 +17,7 @@ public enum PeerWire {
     buffer.write(payload)
   }
 
-  /// What stands before a payload, whose pieces follow.
+  /// Writes the header of a frame. The caller writes the payload's chunks after it.
   public static func writeHeader(of payload: [Bytes], into buffer: inout ByteBuffer) {
     let count = payload.reduce(0) { $0 + $1.count }
     precondition(count <= payloadBytesMax, "a frame must be split by its sender")
@@ -28,7 +28,7 @@ public enum PeerWire {
   }
 }
 
-/// What a peer sent that no member sends. The connection is closed; the member goes on.
+/// A protocol violation by a peer. It closes the connection, but does not stop the member.
 public enum PeerWireError: Error, Equatable, Sendable {
   case tooLong(bytes: Int)
   case checksumMismatch(expected: UInt32, actual: UInt32)
@@ -37,17 +37,17 @@ public enum PeerWireError: Error, Equatable, Sendable {
   case malformedHello
 }
 
-/// Cuts frames out of a byte stream.
+/// Splits a byte stream into frames.
 public struct PeerWireReader: Sendable {
   private var partial = ByteBuffer()
 
   public init() {}
 
-  /// Bytes kept of a frame that is not complete.
+  /// The number of buffered bytes of an incomplete frame.
   public var partialBytes: Int { partial.count }
 
-  /// Takes bytes as they came and appends the payloads that they complete to `payloads`, which
-  /// share the storage of `bytes` where a frame lies within them.
+  /// Consumes received bytes and appends each completed payload to `payloads`. A payload that lies
+  /// entirely within `bytes` is not copied.
   public mutating func receive(
     _ bytes: Bytes, into payloads: inout [Bytes]
   ) throws(PeerWireError) {

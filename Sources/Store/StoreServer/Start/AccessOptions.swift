@@ -3,7 +3,7 @@ import Cryptography
 import Linux
 import StoreServerCore
 
-/// The options that restrict access to a member. Each is enforced or refused, never ignored.
+/// The options that restrict access to a member. Each is enforced or rejected, never ignored.
 struct AccessOptions {
   let values: FlagValues
 
@@ -78,7 +78,7 @@ struct AccessOptions {
     }
   }
 
-  /// Refuses plain HTTP listeners that would bypass a required certificate.
+  /// Rejects plain HTTP listeners that would bypass a required certificate.
   ///
   /// Returns warnings for two common setups that only the local host can reach: a loopback or Unix
   /// URL next to an HTTPS URL, and the default peer URL of a single member.

@@ -5,17 +5,17 @@ import Linux
 import Protobuf
 import StoreServerCore
 
-/// Which cluster a member belongs to, and where it finds the others: the file `peers` of its data
+/// A member's cluster ID, member ID and list of peers, stored in the file `peers` of its data
 /// directory.
 ///
-/// Flags decide this only for a directory that is new. After that members and addresses may change,
-/// and the flags need not follow.
+/// The flags determine these only for a new directory. Members and addresses may change later
+/// without a change to the flags.
 ///
-/// Little-endian: magic `KEELPRS\n`, version u32, CRC-32C u32 of the rest, cluster id u64, member
-/// id u64, the token and the roster, each behind its length (varint).
+/// The format is little-endian: magic `KEELPRS\n`, version u32, CRC-32C u32 of the rest, cluster ID
+/// u64, member ID u64, then the token and the member list, each prefixed with its length (varint).
 struct ClusterIdentity: Equatable {
   let identity: MemberIdentity
-  /// The token under which this member founded its cluster; empty if it joined or was restored.
+  /// The token with which this member bootstrapped its cluster. Empty if it joined or was restored.
   var token = ""
   var memberList: MemberList
 
@@ -24,21 +24,21 @@ struct ClusterIdentity: Equatable {
 }
 
 extension ClusterIdentity {
-  /// Returns what the flags say of a cluster that begins.
+  /// Creates the identity that the flags specify for a new cluster.
   init(bootstrapping configuration: StoreConfiguration) {
     identity = MemberIdentity(cluster: configuration.cluster.id, member: configuration.local.id)
     token = configuration.clusterToken
     memberList = configuration.cluster.memberList
   }
 
-  /// Decides whose member a directory is. If the flags are those of another member or cluster, it
-  /// returns what they say, and the member then refuses the directory.
+  /// Returns the identity for an existing data directory. If the flags specify another member or
+  /// cluster, it returns their identity, and the member then rejects the directory.
   static func resolve(
     _ stored: MemberIdentity, saved: ClusterIdentity?, configuration: StoreConfiguration
   ) -> ClusterIdentity {
     let fromFlags = ClusterIdentity(bootstrapping: configuration)
     guard var saved, saved.identity == stored else {
-      // The first release kept no such file, and a rescue needs no peers.
+      // The first release did not write this file, and `--force-new-cluster` needs no peers.
       let isForcedNewCluster =
         configuration.forcesNewCluster && stored.cluster != fromFlags.identity.cluster
       return isForcedNewCluster
@@ -47,7 +47,7 @@ extension ClusterIdentity {
     guard stored == fromFlags.identity || saved.isCompatible(configuration) else {
       return fromFlags
     }
-    // Until the cluster keeps a roster, a name in the flags says where that member is now.
+    // Until the cluster has a replicated member list, the flags give each member's current address.
     for (index, member) in saved.memberList.members.enumerated() where saved.memberList.version == 0
     {
       guard let moved = configuration.cluster.member(named: member.name) else { continue }
@@ -56,7 +56,7 @@ extension ClusterIdentity {
     return saved
   }
 
-  /// Whether the flags differ from the first ones in no more than members and addresses.
+  /// Whether the flags differ from the original ones only in members and addresses.
   private func isCompatible(_ configuration: StoreConfiguration) -> Bool {
     guard !token.isEmpty else {
       return !memberList.members.contains {
@@ -69,7 +69,7 @@ extension ClusterIdentity {
 
   // MARK: - The file
 
-  /// Returns nil where the directory has no such file.
+  /// Reads the file, or returns nil if it does not exist.
   static func read(in directory: String, named name: String = "peers") throws(StartError)
     -> ClusterIdentity?
   {

@@ -3,9 +3,9 @@ import StoreServerCore
 
 /// Reads etcd's `--auto-compaction-mode` and `--auto-compaction-retention`.
 ///
-/// As in etcd a bare number is hours or revisions, by the mode, anything else is one of Go's
-/// durations, and zero is off. Other than etcd, which would take `5m` for 300,000,000,000
-/// revisions, this refuses a duration in mode `revision`, and what is below zero.
+/// As in etcd, a bare number means hours or revisions, depending on the mode. Any other value is a
+/// Go duration, and zero disables compaction. Unlike etcd, which would read `5m` as 300,000,000,000
+/// revisions, this rejects a duration in mode `revision`, and negative values.
 enum CompactionRetention {
   static func policy(
     mode: String, retention text: String
@@ -42,7 +42,7 @@ enum CompactionRetention {
     return count == 0 ? .off : .revisions(count)
   }
 
-  /// What Go's time.ParseDuration says of a text that is no duration.
+  /// Returns the error that Go's time.ParseDuration reports for an invalid duration.
   private static func parseError(in text: String) -> ConfigurationError.RetentionError {
     var rest = Substring(text)
     if let first = rest.first, first == "-" || first == "+" { rest = rest.dropFirst() }

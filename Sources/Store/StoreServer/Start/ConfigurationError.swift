@@ -1,9 +1,10 @@
 import Base
 public import StoreServerCore
 
-/// Why a member cannot be started with what it was told.
+/// An invalid member configuration.
 public enum ConfigurationError: Error, Equatable, Sendable {
-  /// What Go's time.ParseDuration finds wrong with a text, and what this store does.
+  /// An error in the compaction retention, from Go's time.ParseDuration or from this store's own
+  /// checks.
   public enum RetentionError: Equatable, Sendable {
     case invalidDuration(String)
     case missingUnit(String)
@@ -30,12 +31,12 @@ public enum ConfigurationError: Error, Equatable, Sendable {
   case compactionModeUndefined
   case unknownCompactionMode(String)
   case compactionRetention(RetentionError)
-  /// A TLS file is named while its partners are not.
+  /// A TLS file is set without the other files that it requires.
   case incompleteTLS(missing: String, because: String)
   case plainNodePort(String)
   case file(String, reason: String)
   case noMapping
-  /// A flag, variable or key that can be neither honoured nor safely ignored.
+  /// A flag, variable or key that can be neither honored nor safely ignored.
   case unusable(String, reason: String)
 }
 
@@ -49,7 +50,7 @@ extension MemberURL {
     }
   }
 
-  /// Reads a list as flags hold it, with commas between; sorted by text, as etcd sorts it.
+  /// Parses a comma-separated list of URLs, and sorts it by text as etcd does.
   static func list(_ text: String) throws(ConfigurationError) -> [MemberURL] {
     var urls: [MemberURL] = []
     for part in text.split(byte: ",", omittingEmptySubsequences: false) {
@@ -60,7 +61,7 @@ extension MemberURL {
 }
 
 extension ConfigurationError: CustomStringConvertible {
-  /// etcd's words where etcd has any.
+  /// The error message, in etcd's wording if etcd has the same error.
   public var description: String {
     switch self {
     case .invalidURL(let text, .scheme):
@@ -121,7 +122,7 @@ extension ConfigurationError: CustomStringConvertible {
 }
 
 extension ConfigurationError.RetentionError: CustomStringConvertible {
-  /// Go's words where Go has any.
+  /// The error message, in Go's wording if Go has the same error.
   public var description: String {
     switch self {
     case .invalidDuration(let text): "time: invalid duration \"\(text)\""

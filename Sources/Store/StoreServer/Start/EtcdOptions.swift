@@ -2,10 +2,11 @@ import Base
 import JSON
 import Linux
 
-/// What a command line or a configuration file that was written for etcd may hold beside this
-/// store's own flags.
+/// Handles the etcd flags and configuration file keys that this store accepts in addition to its
+/// own.
 public enum EtcdOptions {
-  /// Flags that tune parts which this store does not have, or switch on what it always does.
+  /// The flags that are ignored, because they tune features that this store lacks or always
+  /// enables.
   static let ignoredFlags: KeyValuePairs<String, FlagSet.Kind> = [
     "backend-batch-interval": .text, "backend-batch-limit": .text,
     "backend-bbolt-freelist-type": .text, "compaction-batch-limit": .text,
@@ -22,7 +23,7 @@ public enum EtcdOptions {
     "client-transport-security": "", "peer-transport-security": "peer-",
     "socket-options": "socket-",
   ]
-  /// etcd's sample file sets these, for features that stay off without a further key.
+  /// Keys that etcd's sample file sets for features that stay disabled without another key.
   private static let ignoredKeyPrefixes = ["proxy-", "discovery-fallback"]
 
   /// The keys of those sections whose flags have other names.
@@ -73,7 +74,7 @@ public enum EtcdOptions {
     }
   }
 
-  /// Returns the command line that a configuration file stands for.
+  /// Converts a configuration file to command-line arguments.
   static func arguments(in text: Bytes) throws -> [String] {
     let documents = try YAMLDocument.documents(in: YAMLEncoding.utf8(text)).map(\.value)
       .filter { $0 != .null }

@@ -6,11 +6,10 @@ import Linux
 import StoreServerCore
 import Transport
 
-/// Carries out `--force-new-cluster`, once.
+/// Performs `--force-new-cluster` at most once.
 ///
-/// A flag that is left in a service file would remove, at the next start, all members that were
-/// added since. So the file `rescued` stands in the data directory until a start without the flag,
-/// and as long as it does the flag has no effect.
+/// A flag that is left in a service file would remove all newly added members at the next start.
+/// The file `rescued` therefore disables the flag until the member starts once without it.
 enum ForceNewCluster {
   static let marker = "rescued"
   private static let queryTimeout = Duration.seconds(2)
@@ -20,8 +19,8 @@ enum ForceNewCluster {
     configuration.forcesNewCluster && !Files.exists("\(configuration.dataDirectory)/\(marker)")
   }
 
-  /// Refuses a rescue while the cluster has a quorum, counting this member. The rescue would remove
-  /// running members, along with the writes that only they have. Blocks while it asks them.
+  /// Rejects the flag while the cluster has a quorum, counting this member. It would remove running
+  /// members and lose the writes that only they have. Blocks while it queries them.
   static func requireLostQuorum(
     _ configuration: StoreConfiguration, _ settings: ChannelSettings, loop: EventLoop
   ) throws(StartError) {
@@ -48,7 +47,7 @@ enum ForceNewCluster {
     throw .quorumNotLost(running: running.compactMap { memberList[$0]?.peerURLs.first })
   }
 
-  /// Returns the new roster, or nil where nothing has changed.
+  /// Returns the new member list, or nil if nothing changed.
   static func run(
     _ memberConfiguration: MemberConfiguration, isRequested: Bool, in directory: String,
     disk: any Disk, _ logger: Logger

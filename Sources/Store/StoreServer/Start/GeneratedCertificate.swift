@@ -18,7 +18,7 @@ struct GeneratedCertificate: Equatable, Sendable {
     TLSCredentials(certificateFile: directory + "/cert.pem", privateKeyFile: directory + "/key.pem")
   }
 
-  /// Writes new files, unless the present ones are valid for all hosts.
+  /// Writes new files, unless the existing ones are valid for all hosts.
   func ensure(_ logger: Logger) throws(StartError) {
     guard (try? isUsable()) != true else { return }
     let (certificate, key): (Bytes, Bytes)

@@ -4,11 +4,11 @@ import EtcdAPI
 import KVStore
 public import StoreServerCore
 
-/// The members that a new cluster starts with, and the ids that follow from them.
+/// The members that a new cluster starts with, and the IDs derived from them.
 ///
-/// The ids are etcd's: a member's is the first eight bytes of the SHA-1 of its sorted peer URLs and
-/// the cluster's token; the cluster's is that of the sorted member ids, eight bytes each,
-/// big-endian.
+/// The IDs are computed as in etcd. A member ID is the first eight bytes of the SHA-1 of its sorted
+/// peer URLs and the cluster token. The cluster ID is the same hash of the sorted member IDs (eight
+/// bytes each, big-endian).
 public struct InitialCluster: Equatable, Sendable {
   public struct Member: Hashable, Sendable {
     public let id: NodeID

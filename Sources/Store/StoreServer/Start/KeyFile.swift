@@ -4,20 +4,20 @@ import JSON
 package import Linux
 import StoreServerCore
 
-/// Reads the file of `--encryption-key-file`: a key on each line, of which the first encrypts and
-/// all decrypt.
+/// Reads the file of `--encryption-key-file`, which has one key per line. The first key encrypts,
+/// and all keys decrypt.
 ///
-/// A key is 32 bytes in base64 or hexadecimal. `none` in the first place stores data in the clear
-/// again. Empty lines, and whatever follows a `#`, are passed over.
+/// A key is 32 bytes in base64 or hexadecimal. If the first key is `none`, new data is stored
+/// unencrypted. Empty lines and comments after `#` are ignored.
 package enum KeyFile {
-  /// What is wrong with a key file. No message repeats a line, since it may be most of a key.
+  /// An error in a key file. Messages never quote a line, because it may contain most of a key.
   package enum Failure: Error, Equatable, Sendable {
     case unreadable(Errno)
     case empty
     case notAKey(line: Int)
   }
 
-  /// An empty path stands for no encryption.
+  /// Reads the keys. An empty path means no encryption.
   static func read(_ path: String) throws(StartError) -> Encryption {
     guard !path.isEmpty else { return Encryption() }
     let content: Bytes
@@ -48,7 +48,7 @@ package enum KeyFile {
     return Encryption(current: current, previous: keys.dropFirst().compactMap { $0 })
   }
 
-  /// Editors of Windows write marks of the byte order, and UTF-16.
+  /// Decodes the file. Windows editors may write a byte order mark or UTF-16.
   private static func text(of content: Bytes) -> String {
     (try? String(YAMLEncoding.utf8(content).text.drop { $0 == "\u{FEFF}" })) ?? content.text
   }

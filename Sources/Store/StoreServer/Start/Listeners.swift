@@ -59,7 +59,7 @@ final class Listeners {
   /// Leaves a file alone if another process has replaced it.
   func removeSocketFiles() {
     for (path, inode) in socketFiles where (try? Files.status(path).inode) == inode {
-      // The next start replaces a file that stays.
+      // If this fails, the next start replaces the file.
       try? Files.remove(path)
     }
   }
@@ -100,7 +100,7 @@ final class Listeners {
     }
   }
 
-  /// Returns the address of a URL, and the address families that the other URLs leave to it.
+  /// Returns the address of a URL, and the address families that no other URL already uses.
   private func listenAddress(of url: MemberURL) throws(StartError) -> (
     SocketAddress, ListeningFamilies
   ) {

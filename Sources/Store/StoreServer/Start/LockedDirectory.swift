@@ -1,10 +1,10 @@
 import Linux
 
-/// Keeps a data directory locked while it lives.
+/// Holds a lock on a data directory until it is deallocated.
 final class LockedDirectory {
   private let descriptor: FileDescriptor
 
-  /// Makes the directory where it is missing.
+  /// Locks the directory, and creates it if it does not exist.
   init(_ path: String) throws(StartError) {
     let isFree: Bool
     do throws(Errno) {

@@ -6,20 +6,20 @@ import Linux
 import StoreServerCore
 import Transport
 
-/// Decides what a member with an empty data directory is: a founder, a newcomer that the cluster
-/// expects, or one that has lost its disk. For that it asks the others of `--initial-cluster`.
+/// Decides whether a member with an empty data directory bootstraps a new cluster, joins an
+/// existing one, or has lost its data. It queries the other members of `--initial-cluster`.
 struct MemberBootstrap {
   let configuration: StoreConfiguration
-  /// The member that this one was, if it has to be replaced first. Its peers are asked too.
+  /// This member's previous identity, if that must be replaced first. Its peers are queried too.
   var predecessor: ClusterIdentity?
 
-  /// A founder does not wait long: the others may not have started.
+  /// The timeout when bootstrapping. It is short, because the other members may not have started.
   private static let bootstrapTimeout = Duration.seconds(1)
-  /// A newcomer asks until the news of its addition must have reached them.
+  /// The timeout when joining, long enough for the other members to apply this member's addition.
   private static let joinTimeout = Duration.seconds(10)
   private static let retryInterval = Duration.milliseconds(200)
 
-  /// Asks on a loop of its own, and blocks.
+  /// Queries the other members and returns this member's identity. Blocks while it runs `loop`.
   func decide(_ settings: ChannelSettings, loop: EventLoop) throws(StartError) -> ClusterIdentity {
     let urls = peerURLs
     guard mayBootstrap || predecessor != nil || !urls.isEmpty else {
@@ -52,10 +52,10 @@ struct MemberBootstrap {
     return Set(configured + stored).subtracting(configuration.local.peerURLs).sorted()
   }
 
-  /// Returns nil for a newcomer whom nobody expects yet.
+  /// Returns this member's identity, or nil if it has not been added to the cluster yet.
   func decide(by responses: [MemberListQuery.Response]) throws(StartError) -> ClusterIdentity? {
     let initial = ClusterIdentity(bootstrapping: configuration)
-    // Under the same URLs another token founds another cluster.
+    // With the same URLs, a different token bootstraps a different cluster.
     let relevant = responses.filter { response in
       if let predecessor { return response.cluster == predecessor.identity.cluster }
       return !mayBootstrap || response.cluster == initial.identity.cluster

@@ -7,10 +7,10 @@ import Transport
 
 /// Rebuilds a member whose data directory is an older copy, has a damaged log, or has diverged.
 ///
-///     refused --> asks the others for a successor --> puts its files aside --> joins as that one
+///     data rejected --> request a new member ID --> archive the files --> join with the new ID
 ///
-/// The file `rolled-back` stands in the directory from the first step to the third, so that the
-/// member never takes part again under its old id. It has the format of `peers`.
+/// The file `rolled-back` exists from the first step to the third, so that the member never
+/// participates again with its old ID. It has the format of `peers`.
 struct MemberRebuild {
   static let marker = "rolled-back"
 
@@ -19,8 +19,8 @@ struct MemberRebuild {
 
   private var directory: String { configuration.dataDirectory }
 
-  /// Returns what the member is to be from now on, or nil where its directory was not refused.
-  /// Asks on a loop of its own, and blocks.
+  /// Returns the member's new identity, or nil if no rebuild is needed. Blocks while it runs `loop`
+  /// to query the other members.
   func run(_ settings: ChannelSettings, loop: EventLoop) throws(StartError) -> ClusterIdentity? {
     guard let oldIdentity = try ClusterIdentity.read(in: directory, named: Self.marker) else {
       return nil
@@ -28,7 +28,7 @@ struct MemberRebuild {
     let lock = try LockedDirectory(directory)
     defer { extendLifetime(lock) }
     var newIdentity: ClusterIdentity?
-    // A last survivor is better than none, however old.
+    // With `--force-new-cluster`, keep the data: even outdated data is better than none.
     if !ForceNewCluster.isDue(configuration) {
       logger.warn(
         "cannot use this member's existing data (outdated or damaged); requesting a new "

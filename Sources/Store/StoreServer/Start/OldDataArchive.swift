@@ -1,16 +1,16 @@
 import Base
 import Linux
 
-/// Puts the files of a data directory aside, into a folder within it. The directory itself stays,
-/// since it may be a mount point.
+/// Moves the files of a data directory into a subdirectory. The directory itself stays, because it
+/// may be a mount point.
 enum OldDataArchive {
-  /// A file system of its own has this folder from the start.
+  /// The directory that exists in the root of a new file system.
   static let lostAndFound = "lost+found"
   static let prefix = "before-"
 
-  /// Moves everything but `retained` into `before-OCCASION-TIME`, and returns that folder; nil where
-  /// there was nothing to move. The marker of a rescue stays, since the flag may still be set.
-  /// Generated certificates stay, since clients may trust them.
+  /// Moves everything except `retained` into `before-REASON-TIME` and returns that directory, or
+  /// nil if there was nothing to move. The `--force-new-cluster` marker stays, because the flag may
+  /// still be set. Generated certificates stay, because clients may trust them.
   static func archive(
     in directory: String, before reason: String, keeping retained: String
   ) throws(Errno) -> String? {
@@ -26,7 +26,7 @@ enum OldDataArchive {
     return archivePath
   }
 
-  /// The file that names the member moves last, so that no member starts from half of the files.
+  /// Moves the files, with the `member` file last so that no member can start from a partial set.
   static func move(_ names: [String], from source: String, to target: String) throws(Errno) {
     for name in names.filter({ $0 != "member" }) + names.filter({ $0 == "member" }) {
       try Files.rename("\(source)/\(name)", to: "\(target)/\(name)")

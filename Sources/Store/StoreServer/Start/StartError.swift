@@ -13,20 +13,20 @@ package enum StartError: Error {
   /// Another process has the data directory open.
   case inUse(String)
   case wal(String, WALDirectoryError)
-  /// `--initial-cluster-state existing` with nothing in the data directory.
+  /// `--initial-cluster-state existing` was given with an empty data directory.
   case noExistingData(String)
-  /// No member of `--initial-cluster` answered; each text says why.
+  /// No member of `--initial-cluster` responded. The strings are the reasons.
   case noMemberResponded([String])
   /// The cluster has no member with these peer URLs.
   case notAdded(name: String, peerURLs: String)
-  /// The data directory is empty, but its member has taken part before.
+  /// The data directory is empty, but this member has participated in the cluster before.
   case alreadyBootstrapped(name: String)
-  /// The data directory is an older copy, and the other members have not made room for a successor.
+  /// The data directory is outdated, and the other members have not replaced this member.
   case notReplaced(String)
   case noDataForNewCluster(String)
-  /// `--force-new-cluster` while the members at these peer URLs are running.
+  /// `--force-new-cluster` was given while the members at these peer URLs are running.
   case quorumNotLost(running: [String])
-  /// The data directory is one that etcd has made.
+  /// The data directory is in etcd's format.
   case etcdDataDirectory(String)
   case peersDamaged(String)
   /// The data is damaged, and there is no other member to repair it from.

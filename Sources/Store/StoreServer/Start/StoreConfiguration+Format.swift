@@ -1,7 +1,7 @@
 internal import KVStore
 
 extension StoreConfiguration {
-  /// The newest format of the log that this program knows. A program that knows only an older one
-  /// may not open what the members have written.
+  /// The newest log format that this program supports. A program that supports only an older format
+  /// must not open the members' data.
   public static var newestFormat: UInt64 { KVCommand.Kind.newestFormat }
 }

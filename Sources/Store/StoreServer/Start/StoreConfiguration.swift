@@ -8,45 +8,45 @@ public struct StoreConfiguration: Equatable, Sendable {
   let wal: WALDirectory
   public let listenClientURLs: [MemberURL]
   public let listenPeerURLs: [MemberURL]
-  /// The port for nodes, where every client has the role `node`, whatever its certificate says.
+  /// The URLs for nodes, where every client has the role `node`, regardless of its certificate.
   public let listenNodeURLs: [MemberURL]
-  /// Plain HTTP with health and metrics only.
+  /// The URLs that serve only health checks and metrics.
   public let listenMetricsURLs: [MemberURL]
   public let advertiseClientURLs: [MemberURL]
   public let cluster: InitialCluster
   public let local: InitialCluster.Member
-  /// False: `--initial-cluster-state existing`, which restarts a member or joins a cluster.
+  /// False for `--initial-cluster-state existing`, which restarts a member or joins a cluster.
   public let mayBootstrap: Bool
   public let forcesNewCluster: Bool
   public let learnersMax: Int
-  /// The flags of etcd that were given and have no effect here.
+  /// The etcd flags that were given and have no effect on this store.
   public let ignoredFlags: [String]
   /// Messages about other settings that have no effect, for the log.
   public internal(set) var warnings: [String]
   public let clusterToken: String
-  /// One tick of Raft.
+  /// The duration of one Raft tick.
   public let heartbeatInterval: Duration
-  /// 5 at least.
+  /// The election timeout in ticks, at least 5.
   public let electionTicks: Int
   public let clientTLS: TLSFiles?
   public let peerTLS: TLSFiles?
   /// The CNs that members' certificates may have; empty allows all.
   public let allowedPeerNames: [String]
   public let nodeTLS: TLSFiles?
-  /// nil: no limit.
+  /// The storage quota, or nil for no limit.
   public let quotaBytes: UInt64?
   public let autoCompaction: AutoCompactionPolicy
   let integrity: IntegrityOptions
   let gateway: GatewayOptions
   let auth: AuthOptions
   public let transactionOperationsMax: Int
-  /// Of one request's encoding.
+  /// The maximum size of an encoded request.
   public let requestBytesMax: Int
   public let streamsPerConnectionMax: Int
   public let watchProgressInterval: Duration
-  /// A JSON document that a new cluster's certificate roles are read from.
+  /// The JSON file with a new cluster's certificate roles.
   public let certificateRolesFile: String?
-  /// The path of `--encryption-key-file`, which is empty where none is given.
+  /// The path of `--encryption-key-file`, or empty if it is not set.
   public let encryptionKeyFile: String
   let log: StoreLogOptions
   let keepAlive: KeepAlive
@@ -72,14 +72,14 @@ public struct StoreConfiguration: Equatable, Sendable {
   /// The etcd version that the store reports to clients.
   public static var etcdVersion: String { MemberConfiguration.etcdVersion }
 
-  /// How long a request may wait for its answer: etcd's 5 s and two election time-outs.
+  /// The request timeout: as in etcd, 5 s plus two election timeouts.
   public var requestTimeout: Duration { .seconds(5) + heartbeatInterval * electionTicks * 2 }
 }
 
 // MARK: - Flags
 
 extension StoreConfiguration {
-  /// etcd's names and defaults, where this store has what they set.
+  /// The flags of `keelson store serve`, with etcd's names and defaults.
   public static let flags: FlagSet = {
     var flags = FlagSet(command: "keelson store serve", environmentPrefixes: ["ETCD_"])
     declareMember(&flags)
@@ -249,7 +249,7 @@ extension StoreConfiguration {
 extension StoreConfiguration {
   /// Reads a member's command line.
   ///
-  /// - Throws: `ConfigurationError` in etcd's words, where the values do not go together.
+  /// - Throws: `ConfigurationError` if the values are invalid or conflict.
   public init(_ values: FlagValues) throws(ConfigurationError) {
     if let operand = values.operands.first { throw .notAFlag(operand) }
     name = values.text("name")
@@ -359,7 +359,7 @@ extension StoreConfiguration {
     values.text("data-dir").isEmpty ? "\(values.text("name")).etcd" : values.text("data-dir")
   }
 
-  /// Reads the members that a cluster begins with, and which of them this one is.
+  /// Returns the initial members of the cluster, and this member's entry among them.
   static func initialCluster(
     _ values: FlagValues
   ) throws(ConfigurationError) -> (InitialCluster, InitialCluster.Member) {
@@ -372,7 +372,8 @@ extension StoreConfiguration {
     return (cluster, try cluster.member(named: values.text("name"), advertising: advertised))
   }
 
-  /// Listeners take an address or `localhost`; a name could change where a member listens.
+  /// Parses listen URLs, which need an IP address or `localhost`, because a DNS change could move
+  /// the listener.
   private static func listenURLs(_ text: String) throws(ConfigurationError) -> [MemberURL] {
     let urls = try MemberURL.list(text)
     for url in urls where url.host != "localhost" && url.socketPath == nil {
@@ -403,7 +404,7 @@ extension StoreConfiguration {
     let heartbeat = Int64(try positive("heartbeat-interval", values))
     let election = Int64(try positive("election-timeout", values))
     if election >= 50_000 { throw .electionTooLong(electionMilliseconds: election) }
-    // Divided, not multiplied: the number comes from the user.
+    // Divide instead of multiplying, because user input could overflow.
     if election / 5 < heartbeat {
       throw .electionTooShort(
         electionMilliseconds: election, heartbeatMilliseconds: heartbeat)
@@ -427,7 +428,7 @@ extension StoreConfiguration {
     return Int(clamping: value)
   }
 
-  /// A node is known by its certificate alone, so its port cannot do without one.
+  /// Reads the TLS settings of the node port, which requires client certificates to identify nodes.
   private static func nodeTLS(
     _ values: FlagValues, urls: [MemberURL]
   ) throws(ConfigurationError) -> TLSFiles? {

@@ -7,9 +7,9 @@ import StoreServerCore
 import Transport
 import WAL
 
-/// `keelson store serve`: sets one member up and runs it to its end.
+/// `keelson store serve`: sets up one member and runs it until it stops.
 public enum StoreProcess {
-  /// Serves on the calling thread until a signal or a failure. Says on the log what went wrong.
+  /// Serves on the calling thread until a signal or a failure, and logs any error.
   ///
   /// Returns the process' exit code: 0 after a signal, 1 after a failure. After a repair the
   /// process restarts itself with `arguments`. The main event loop reads and discards
@@ -19,8 +19,8 @@ public enum StoreProcess {
   ) -> Int32 {
     // A signal's default action must not end the process in the middle of a write to a socket.
     Signal.pipe.ignore()
-    // A turn's answers take about 1 MiB, and so does each of the segments between two checkpoints.
-    // New pages for them were three quarters of a list's cost.
+    // The responses of one loop iteration and the segments between two checkpoints each take about
+    // 1 MiB. Allocating new pages for them would be three quarters of the cost of a list.
     Machine.retainFreedMemory(blockBytes: 2 << 20, freeBytes: 8 << 20)
     do {
       if case .exit(let code) = try serve(configuration, livenessSignal) { return code }
@@ -54,7 +54,7 @@ public enum StoreProcess {
       "cannot re-execute the keelson binary", Process.exec([program] + arguments))
   }
 
-  /// How long the end of the process waits for a reader of its log.
+  /// How long the process waits at exit for its log to be written.
   private static let logDrainTimeout = Duration.seconds(1)
 
   private static func serve(
@@ -65,13 +65,13 @@ public enum StoreProcess {
     }
     let router = EventRouter()
     let signals = try wrappingErrno("cannot handle signals") { () throws(Errno) in
-      // Before any thread starts, or that thread takes them.
+      // Block the signals before any thread starts, or that thread would receive them.
       try SignalSource([.terminate, .interrupt, livenessSignal], loop: loop) {
         if $0 != livenessSignal { router.shutDown($0) }
       }
     }
     defer { signals.close() }
-    // What waits before and after the member's life does so here, where no client is heard.
+    // A separate loop for waiting during startup and shutdown, so that no client is served then.
     let auxiliaryLoop = try wrappingErrno("cannot set up the event loop") { () throws(Errno) in
       try EventLoop()
     }
@@ -84,10 +84,11 @@ public enum StoreProcess {
     logWarnings(of: configuration, logger)
     let workers = try wrappingErrno("cannot start a thread") { () throws(Errno) in try WorkerPool()
     }
-    // Before its own port is open: members that begin together then do not wait for each other.
+    // Query the peers before opening the peer port, so that members that start together do not wait
+    // for each other.
     let newIdentity = try bootstrapIdentity(configuration, workers, logger, on: auxiliaryLoop)
 
-    // Ports first: whoever holds them may hold the data directory, too.
+    // Open the ports first, because a process that holds them may also hold the data directory.
     let clients = try wrappingErrno("cannot start a thread") { () throws(Errno) in
       try ClientPort(loop: loop, configuration: configuration, logger: logger)
     }
@@ -147,7 +148,7 @@ public enum StoreProcess {
     }
   }
 
-  /// Stands between the parts that are made before the server and the server.
+  /// Forwards events to the server or the repair, from components that are created before them.
   private final class EventRouter: PeerTransportDelegate {
     var server: StoreServer?
     weak var repair: StartupRepair?
@@ -212,7 +213,7 @@ public enum StoreProcess {
 
   // MARK: - Data
 
-  /// Returns what the member is to be, or nil if its directory names one already.
+  /// Returns the identity of a new or rebuilt member, or nil if the directory already has one.
   private static func bootstrapIdentity(
     _ configuration: StoreConfiguration, _ workers: WorkerPool, _ logger: Logger, on loop: EventLoop
   ) throws(StartError) -> ClusterIdentity? {
@@ -261,7 +262,8 @@ public enum StoreProcess {
     let stored = try wrappingMemberError(directory) { () throws(MemberError) in
       try MemberIdentity.read(from: disk)
     }
-    // One that joins could not tell its ids from its flags, so they are on disk before it is.
+    // A joining member cannot derive its IDs from its flags, so save them before creating the
+    // member.
     if stored == nil { try save(clusterIdentity, in: directory) }
     if stored == clusterIdentity.identity,
       let singleMemberList = try ForceNewCluster.run(
@@ -301,7 +303,7 @@ public enum StoreProcess {
   }
 
   static func mapping(of file: FilePath, in directory: String) -> FileMapping? {
-    // On failure the member reads the file instead, and reports any error of that.
+    // On failure the member reads the file instead, and reports any error then.
     try? FileMapping("\(directory)/\(file.text)")
   }
 
@@ -367,7 +369,7 @@ public enum StoreProcess {
     }
   }
 
-  /// Checked here, where a user is there to read what is wrong with it.
+  /// Reads and validates the roles file at startup, when the user can see the error.
   static func readRoles(
     _ path: String
   ) throws(StartError) -> (document: Bytes, roles: CertificateRoles) {

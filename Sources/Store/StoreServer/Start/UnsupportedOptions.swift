@@ -3,7 +3,7 @@ import Linux
 
 /// etcd's flags for features that this store does not have.
 enum UnsupportedOptions {
-  /// Flags that only tune etcd's internals, or a feature of `rejected`. They cause a warning.
+  /// Flags that only tune etcd's internals, or a feature in `rejected`. They cause a warning.
   static let ignored: [(name: String, kind: FlagSet.Kind)] = {
     let alsoExperimental = [
       "bootstrap-defrag-threshold-megabytes", "distributed-tracing-address",
@@ -36,13 +36,13 @@ enum UnsupportedOptions {
     return texts.map { ($0, .text) } + booleans.map { ($0, .boolean) }
   }()
 
-  /// Boolean flags for what this store always does. Only `false` causes a warning.
+  /// Boolean flags for behavior that this store always has. Only `false` causes a warning.
   private static let alwaysOn = [
     "socket-reuse-address", "peer-skip-client-san-verification",
     "experimental-peer-skip-client-san-verification",
   ]
 
-  /// Features that a user would miss, with the alternative to each.
+  /// Unsupported features that a user would rely on, each with its alternative.
   private static let rejected: [(names: [String], kind: FlagSet.Kind, reason: String)] = [
     (
       ["discovery", "discovery-srv", "discovery-endpoints", "discovery-token"], .text,
@@ -83,8 +83,8 @@ enum UnsupportedOptions {
     }
   }
 
-  /// Returns warnings, and throws for a refused feature. Earlier releases ignored the environment
-  /// variables, so these only cause a warning for a member that already has data.
+  /// Returns warnings, and throws for an unsupported feature. Earlier releases ignored the
+  /// environment variables, so these only cause a warning for a member that already has data.
   static func check(_ values: FlagValues) throws(ConfigurationError) -> [String] {
     let spelling = AccessOptions(values: values).spelling
     let ineffective =

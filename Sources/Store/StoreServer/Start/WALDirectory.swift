@@ -78,7 +78,7 @@ struct WALDirectory: Equatable, Sendable {
     if linkTarget != Self.resolved(external), isInUse { throw .wal(path, .foreign) }
   }
 
-  /// Creates whatever is missing of the link and the IDs, for a log that is in this directory.
+  /// Creates the link and the ID files if they are missing, for a log that is in this directory.
   func link() throws(Errno) {
     try Files.makeDirectories(external)
     let id = try Self.contents("\(dataDirectory)/\(Self.idFile)") ?? Self.newID()
@@ -111,7 +111,7 @@ struct WALDirectory: Equatable, Sendable {
   }
 
   /// A restore, a rebuild or a discarded log moves the link to `DATA/before-...`. This moves its
-  /// log to `WAL/before-...`, so that the former data stays complete.
+  /// log to `WAL/before-...`, so that the archived data stays complete.
   private func archiveOldLog(_ found: Bytes?) throws(StartError) {
     guard let (name, link) = archivedLink else { return }
     let owner = try Self.id(in: Files.directory(of: link))

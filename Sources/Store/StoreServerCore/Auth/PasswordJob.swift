@@ -1,7 +1,7 @@
 public import Base
 public import KVStore
 
-/// Work on a password, which takes too long for the event loop.
+/// A password operation, which is too slow to run on the event loop.
 public struct PasswordJob: Sendable {
   public enum Work: Sendable {
     /// Compare the password with the hash, and respond to the Authenticate call with a token for

@@ -3,18 +3,18 @@ import EtcdAPI
 import KVStore
 import Protobuf
 
-/// A command that waits until it is known whether every member can read it.
+/// A command that waits until it is known whether every member supports its format.
 struct HeldWrite {
   var command: KVCommand
   let until: Instant
 }
 
-/// The Auth service. Passwords are hashed and verified outside, and never enter the log.
+/// The Auth service. Passwords are hashed and verified on worker threads, and never enter the log.
 extension StoreMember {
   /// The key that signs simple tokens; empty if the store has none yet.
   public var tokenSecret: Bytes { keySpace.tokenSecret }
 
-  /// The methods that change something and have no password.
+  /// The auth methods that write and carry no password.
   private static let authChanges: [Method: AuthChange.Kind] = [
     .authEnable: .enable, .authDisable: .disable, .userDelete: .deleteUser,
     .userGrantRole: .grantRole, .userRevokeRole: .revokeRole, .roleAdd: .addRole,
@@ -32,7 +32,7 @@ extension StoreMember {
     } else if method == .authenticate {
       enqueueRead(.authenticate(try RequestCheck.decode(body)), origin, identity)
     } else if method == .userGet || method == .roleGet {
-      // Both requests have only a name.
+      // Both requests have only a name field, so one type decodes both.
       let name = Bytes(try RequestCheck.decode(body, as: AuthUserGetRequest.self).name)
       enqueueRead(.auth(method == .userGet ? .user(name) : .role(name)), origin, identity)
     } else {
@@ -59,7 +59,7 @@ extension StoreMember {
     }
   }
 
-  /// Takes UserAdd or UserChangePassword. Both come again once the password is hashed.
+  /// Handles UserAdd or UserChangePassword. A request is resubmitted once its password is hashed.
   private mutating func handlePasswordChange(
     _ origin: RequestOrigin, _ method: Method, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
@@ -87,13 +87,13 @@ extension StoreMember {
       identity)
   }
 
-  /// Has a password hashed if the caller may change users, so that nobody else causes that work.
+  /// Requests a password hash, but only for an administrator, because hashing is expensive.
   mutating func startPasswordHashing(_ job: PasswordJob, for read: WaitingRead) throws(KVError) {
     try keySpace.authorize(.administrator, read.identity)
     effects.append(.password(job))
   }
 
-  /// Has a password verified against the current state.
+  /// Requests the verification of a password against the current state.
   mutating func startAuthentication(
     _ request: AuthenticateRequest, for origin: RequestOrigin
   ) throws(KVError) {
@@ -123,7 +123,7 @@ extension StoreMember {
     guard write.command.kind == .auth, !isSupportedByAllMembers(.auth) else {
       return proposalQueue.add(write.command, at: now.instant)
     }
-    // The members of a new cluster publish their formats within moments.
+    // The members of a new cluster will publish their formats shortly, so wait for them.
     let isStarting = reportedMemberList.members.contains {
       publishedRecord(of: NodeID($0.id)) == nil
     }
@@ -149,7 +149,7 @@ extension PasswordJob {
   /// Returns the request of `Work.hash` with the hash in it; nil for other work.
   public func request(with hash: Bytes) -> ClientEvent? {
     guard case .hash(let method, let identity, let request) = work else { return nil }
-    // The last occurrence of a protobuf field counts.
+    // In protobuf, the last occurrence of a field wins.
     let encoded = Base64.encode(hash)
     let field =
       method == .userAdd

@@ -1,14 +1,15 @@
 public import Base
 public import Raft
 
-/// The last entry that a member has applied. A member that starts again learns from it what it had
-/// before, and whether its log has all of that.
+/// A record of the last entry that a member has applied. After a restart, it shows how far the
+/// member was, and whether the log still contains all those entries.
 ///
-/// The log cannot tell: an entry is committed, applied and answered for before the next batch could
-/// say so. Whoever runs the member keeps the mark where it outlives the process.
+/// The log cannot record this, because an entry is applied and acknowledged to the client before
+/// the next batch is written. The server stores the mark where it survives the process.
 ///
-/// Two slots of 32 bytes, written in turn, since a kill may hit the middle of one. Each holds magic
-/// `KEELAPP\n`, version u32, CRC-32C u32 of the rest, index u64, term u64, little-endian.
+/// There are two slots of 32 bytes, written alternately because a kill may interrupt a write. Each
+/// holds, little-endian: magic `KEELAPP\n`, version u32, CRC-32C u32 of the rest, index u64, term
+/// u64.
 public struct AppliedMark: Equatable, Sendable {
   public let applied: EntryID
 
@@ -21,7 +22,7 @@ public struct AppliedMark: Equatable, Sendable {
   private static let magic: Bytes = "KEELAPP\n"
   private static let version: UInt32 = 1
 
-  /// One slot's bytes.
+  /// The content of one slot.
   public var encoded: Bytes {
     var buffer = ByteBuffer(capacity: Self.slotBytes)
     buffer.write(Self.magic)
@@ -33,7 +34,7 @@ public struct AppliedMark: Equatable, Sendable {
     return buffer.take()
   }
 
-  /// The latest of the slots; nil where none is whole, as before the first mark.
+  /// Returns the latest valid slot, or nil if there is none, as before the first write.
   public static func latest(in slots: Bytes) -> AppliedMark? {
     stride(from: 0, to: slots.count, by: slotBytes)
       .compactMap { AppliedMark(decoding: slots.dropFirst($0).prefix(slotBytes)) }

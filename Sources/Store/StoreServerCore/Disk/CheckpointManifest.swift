@@ -3,18 +3,20 @@ import KVStore
 import Raft
 import WAL
 
-/// A checkpoint's small part: what the state is made of, and where in the log it stands. The same
-/// bytes travel to a peer that needs a snapshot.
+/// The manifest of a checkpoint, which lists its segments and its position in the log. It is also
+/// sent to a peer that needs a snapshot.
 ///
-/// Little-endian: magic `KEELCHK\n`, version u32, CRC-32C u32 of the rest; last entry's term and
-/// index u64; the log's durable end (generation, offset u64; zero in a peer's); the configuration
-/// behind its length (varint); the key space's manifest behind its length.
+/// The format is little-endian: magic `KEELCHK\n`, version u32, CRC-32C u32 of the rest; the last
+/// entry's term and index (u64 each); the log's durable end (generation and offset, u64 each; zero
+/// when sent to a peer); then the configuration and the key space's manifest, each prefixed with
+/// its length (varint).
 struct CheckpointManifest: Equatable {
   static let file: FilePath = "checkpoint/manifest"
   static let temporaryFile: FilePath = "checkpoint/manifest.new"
 
   var snapshot: SnapshotMetadata
-  /// The log was durable up to here when this was written: it must reach so far when it is read.
+  /// The durable end of the log when this manifest was written. Recovery must find at least that
+  /// much.
   var durableFloor: WALPosition
   /// The key space's own manifest, which names its segments.
   var state: Bytes
@@ -80,8 +82,7 @@ struct CheckpointManifest: Equatable {
   ) throws(ByteReaderError) -> CheckpointManifest? {
     let term = Term(try reader.readInteger(littleEndian: UInt64.self))
     let index = LogIndex(try reader.readInteger(littleEndian: UInt64.self))
-    // No cluster lives to reach 2^62 (as in Raft's messages): arithmetic on these does not
-    // overflow.
+    // As in Raft messages, values are limited to 2^62 so that arithmetic cannot overflow.
     guard term.value < 1 << 62, index.value < 1 << 62 else { return nil }
     let generation = try reader.readInteger(littleEndian: UInt64.self)
     let offset = try reader.readInteger(littleEndian: UInt64.self)

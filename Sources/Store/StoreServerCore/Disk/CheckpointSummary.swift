@@ -1,14 +1,13 @@
 public import Base
 import KVStore
 
-/// Facts about a data directory that are read from its manifest alone, without segments or log.
+/// Information about a data directory that is read from its manifest alone.
 public struct CheckpointSummary: Sendable {
   public let isEncrypted: Bool
-  /// The member had come at least so far. It is nil where the manifest is damaged, or its key is
-  /// not at hand.
+  /// A revision that the member had reached. Nil if the manifest is damaged or its key is missing.
   public let revision: Int64?
 
-  /// The manifest's place within a data directory.
+  /// The manifest's path within a data directory.
   public static var file: FilePath { CheckpointManifest.file }
 
   public init(_ stored: Bytes, encryption: Encryption) {

@@ -1,15 +1,15 @@
 public import Base
 
-/// Says how a member keeps the commands in its log and the files of its checkpoints.
+/// The encryption at rest of a member's log commands and checkpoint files.
 ///
-/// Encrypted data begins with the magic `KEELENC\n` and the key's name (u64, little-endian), and
-/// the ciphertext follows. Nothing that is stored in the clear begins like that.
+/// Encrypted data starts with the magic `KEELENC\n` and the key's name (u64, little-endian),
+/// followed by the ciphertext. No plaintext data starts with that magic.
 public struct Encryption: Sendable {
-  /// This key encrypts whatever is written. With nil, everything is written in the clear.
+  /// The key that encrypts new data. If it is nil, data is written as plaintext.
   public let current: (any EncryptionKey)?
   private let keys: [any EncryptionKey]
 
-  /// No key makes what it encrypts longer by more bytes, the header included.
+  /// The maximum number of bytes that encryption adds, including the header.
   static let overheadBytesMax = 128
   static let headerBytes = 16
   private static let magic: Bytes = "KEELENC\n"
@@ -20,16 +20,16 @@ public struct Encryption: Sendable {
     keys = current.map { [$0] + previous } ?? previous
   }
 
-  /// Returns the name of the key that stored bytes are encrypted with; nil where they are not.
+  /// Returns the name of the key that encrypted the bytes, or nil if they are plaintext.
   static func keyName(of stored: Bytes) -> UInt64? {
     guard stored.count >= headerBytes, stored.hasPrefix(magic) else { return nil }
     return (magic.count..<headerBytes).reversed().reduce(0) { $0 << 8 | UInt64(stored[$1]) }
   }
 
-  /// Whether bytes are stored as they would be stored now.
+  /// Whether the bytes are encrypted with the current key, or are plaintext if there is none.
   func isCurrent(_ stored: Bytes) -> Bool { Self.keyName(of: stored) == current?.name }
 
-  /// Returns what is to be stored for the content of a file, or for a part of it.
+  /// Encrypts the content of a file, or a part of it, if there is a current key.
   func seal(_ plain: Bytes, for file: FilePath, part: String = "") -> Bytes {
     guard let current else { return plain }
     var stored = ByteBuffer(capacity: plain.count + Self.overheadBytesMax)
@@ -39,7 +39,7 @@ public struct Encryption: Sendable {
     return stored.take()
   }
 
-  /// Reads what `seal` has returned with any of the keys, or with none.
+  /// Decrypts the output of `seal` with any of the keys. Plaintext is returned unchanged.
   func open(_ stored: Bytes, of file: FilePath, part: String = "") throws(MemberError) -> Bytes {
     guard let name = Self.keyName(of: stored) else { return stored }
     guard let key = keys.first(where: { $0.name == name }) else {

@@ -3,10 +3,10 @@ import KVStore
 import Raft
 import WAL
 
-/// Turns what a member keeps into what its disk is given, encrypted where that is asked for.
+/// Builds the disk operations for a member's files, and encrypts the data if that is configured.
 extension MemberConfiguration {
-  /// Returns the submissions that write a segment, each short and each synced. They write to the
-  /// segment's own file unless another one is named.
+  /// Returns the disk submissions that write a segment, each small and synced. They write to the
+  /// segment's own file unless `temporaryFile` is given.
   func writeOperations(_ bytes: Bytes, as id: SegmentID, to temporaryFile: FilePath? = nil)
     -> [[DiskOperation]]
   {
@@ -24,8 +24,8 @@ extension MemberConfiguration {
     }
   }
 
-  /// Returns what puts a manifest in the place of the one before, all or nothing, once the names of
-  /// its segments are durable.
+  /// Returns the operations that atomically replace the manifest, after syncing the directory
+  /// entries of its segments.
   func writeOperations(_ manifest: CheckpointManifest) -> [DiskOperation] {
     let bytes = encryption.seal(manifest.encoded(), for: CheckpointManifest.file)
     return [
@@ -38,7 +38,7 @@ extension MemberConfiguration {
     ]
   }
 
-  /// Returns entries as the log stores them. Only commands hold anything of a client's.
+  /// Encrypts entries for the log. Only commands contain client data.
   func encrypted(_ entries: [Entry]) -> [Entry] {
     guard encryption.current != nil else { return entries }
     return entries.map { entry in
@@ -48,7 +48,7 @@ extension MemberConfiguration {
     }
   }
 
-  /// Reads an entry that `encrypted` has returned.
+  /// Decrypts an entry that `encrypted` returned.
   func decrypted(_ entry: Entry) throws(MemberError) -> Entry {
     guard Encryption.keyName(of: entry.payload) != nil else { return entry }
     let payload = try encryption.open(entry.payload, of: wal.directory, part: " \(entry.id)")

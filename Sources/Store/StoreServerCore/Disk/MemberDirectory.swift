@@ -2,7 +2,7 @@ public import Base
 import Raft
 import WAL
 
-/// The ids under which a member takes part, for as long as its data directory lives.
+/// A member's cluster ID and member ID, which are fixed for the lifetime of its data directory.
 public struct MemberIdentity: Equatable, Sendable {
   public let cluster: UInt64
   public let member: NodeID
@@ -24,23 +24,24 @@ public struct MemberIdentity: Equatable, Sendable {
     return buffer.take()
   }
 
-  /// Reads whose data directory this is; nil where it names nobody.
+  /// Reads the identity of a data directory, or returns nil if it has none.
   public static func read(from disk: any Disk) throws(MemberError) -> MemberIdentity? {
     try MemberDirectory.identity(on: disk)
   }
 }
 
-/// The files of a data directory, and the one that says whose they are.
+/// The layout of a data directory.
 ///
-/// - `member`: magic `KEELMEM\n`, version u32, CRC-32C u32 of the rest, cluster id u64, member id
-///   u64, little-endian. Written last when the directory is made: where it is, all else must be.
-/// - `member.new`: the same while the directory is made; what else is there means nothing then.
-/// - `applied`: how far the last process was, where it ended in order (`AppliedMark`); the shell's.
-/// - `peers`: where the other members are, as far as this one knows; the shell's too.
-/// - `promises`: how far the other members' disks were (`PeerWatermarks`).
+/// - `member`: the identity. Little-endian: magic `KEELMEM\n`, version u32, CRC-32C u32 of the
+///   rest, cluster ID u64, member ID u64. It is created last, so all other files must exist if it
+///   does.
+/// - `member.new`: the identity while the directory is being created. Other files are invalid then.
+/// - `applied`: the last applied entry at a clean shutdown (`AppliedMark`). Written by the server.
+/// - `peers`: the last known addresses of the other members. Written by the server.
+/// - `promises`: the disk watermarks of the other members (`PeerWatermarks`).
 /// - `log-end`: how far the log is durable (`LogEnd`).
-/// - `wal-id`: present if `wal` is a link into `--wal-dir` (the shell's `WALDirectory`).
-/// - `wal/`: the log. `checkpoint/`: the manifest and the segments that it names.
+/// - `wal-id`: present if `wal` is a link into `--wal-dir` (the server's `WALDirectory`).
+/// - `wal/`: the log. `checkpoint/`: the manifest and the segments that it lists.
 enum MemberDirectory {
   static let identity: FilePath = "member"
   static let temporaryIdentity: FilePath = "member.new"
@@ -51,12 +52,12 @@ enum MemberDirectory {
   private static let identityBytes = 32
 
   enum Content {
-    /// Nothing, or what an interrupted start left: these files are in the way.
+    /// The directory has no member. `leftovers` are files from an interrupted start, to be removed.
     case new(leftovers: [FilePath])
     case member
   }
 
-  /// Whose directory it is. Throws where it is another's, or has lost its name.
+  /// Checks the directory. Throws if it belongs to another member, or has data but no identity.
   static func inspect(
     _ configuration: MemberConfiguration, _ disk: any Disk
   ) throws(MemberError) -> Content {
@@ -117,7 +118,7 @@ enum MemberDirectory {
     return MemberIdentity(cluster: found.cluster, member: NodeID(found.member))
   }
 
-  /// What makes the directory: its name comes last.
+  /// Returns the operations that create the directory, with the identity file last.
   static func creationOperations(
     _ configuration: MemberConfiguration, leftovers: [FilePath], contents: [DiskOperation]
   ) -> [DiskOperation] {

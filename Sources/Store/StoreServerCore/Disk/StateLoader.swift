@@ -3,28 +3,28 @@ import KVStore
 import Raft
 import WAL
 
-/// The contents of a data directory: the state of its newest checkpoint, and the log behind that.
+/// The contents of a data directory: the state of its latest checkpoint, and the log after it.
 struct StoredMemberState: ~Copyable {
   let checkpoint: StoredCheckpoint
   var keySpace: KeySpace
   var log: WriteAheadLog
   let hardState: HardState
-  /// The entries behind the checkpoint, decrypted.
+  /// The decrypted entries after the checkpoint.
   let entries: [Entry]
   /// The position at which an incomplete last batch was discarded.
   let tornPosition: WALPosition?
 }
 
-/// Reads a data directory, and mends what a crash has left in it. Every call blocks.
+/// Loads a data directory and cleans up after a crash. Every call blocks.
 ///
-/// Whatever is not encrypted as the configuration asks is written anew, file by file, and the
-/// manifest last. So a manifest under the current key says that no older log is left, and a start
-/// that was interrupted goes on where it was.
+/// Files that are not encrypted with the current key are rewritten one by one, with the manifest
+/// last. A manifest with the current key therefore implies that no older log remains, and an
+/// interrupted start can resume.
 struct StateLoader {
   private let configuration: MemberConfiguration
   private let disk: any Disk
   private let map: (FilePath) -> (any MappedFile)?
-  /// These are stored under another key than the current one.
+  /// The segments that are not stored with the current key.
   private var staleSegments: [SegmentID] = []
   private var isManifestStale = false
 
@@ -167,7 +167,8 @@ struct StateLoader {
     do throws(DiskError) {
       let unused = try disk.list(directory).map { FilePath("\(directory.text)/\($0)") }
         .filter { !needed.contains($0) }
-      // Also without strays: the process before may have ended because a sync of names failed.
+      // Sync even if nothing is removed, because the previous process may have stopped on a failed
+      // directory sync.
       try disk.perform(
         unused.map { .remove($0) } + [.syncDirectory(directory), .syncDirectory(nil)])
     } catch {
@@ -179,7 +180,7 @@ struct StateLoader {
     do throws(DiskError) {
       return try disk.read(file, offset: 0, count: min(count, Int(clamping: try disk.size(file))))
     } catch {
-      // The directory has its name, so the file was there.
+      // The directory has an identity file, so this file must have existed.
       if case .notFound = error { throw .missing(file: file) }
       // EIO: the disk cannot read a sector.
       if case .failed(_, errno: 5) = error { throw .corrupt(file: file, offset: 0) }

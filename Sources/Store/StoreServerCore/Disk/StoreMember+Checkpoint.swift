@@ -3,46 +3,47 @@ public import KVStore
 import Raft
 import WAL
 
-/// A checkpoint on disk, and what peers that need it as a snapshot get of it.
+/// A checkpoint on disk, which also serves as the Raft snapshot for peers.
 struct StoredCheckpoint {
   let snapshot: SnapshotMetadata
-  /// The encoded manifest, without a place in this member's log.
+  /// The encoded manifest, without this member's log position.
   let manifest: Bytes
-  /// In the order of the log. Their bytes lie in the key space, until a compaction rewrites them.
+  /// The segments in log order. The key space holds their bytes until a compaction rewrites them.
   let segments: [SegmentID]
 }
 
-/// How far the next checkpoint is. Files are written piece by piece, one submission at a time, so
-/// that the log's writes never wait long behind them; the manifest comes last.
+/// The state of checkpointing. Files are written in chunks, one submission at a time, so that log
+/// writes never wait long. The manifest is written last.
 struct CheckpointState {
   struct InProgress {
     let stored: StoredCheckpoint
     let manifest: CheckpointManifest
-    /// Segments that no file holds yet, the next one first.
+    /// The segments that still need a file, in order.
     var missing: Deque<SegmentID>
-    /// The rest of the segment that is being written.
+    /// The remaining writes of the current segment.
     var pendingWrites = Deque<[DiskOperation]>()
     var isSubmitted = false
     var isManifestSubmitted = false
   }
 
-  /// The newest one whose manifest is durable.
+  /// The latest checkpoint whose manifest is durable.
   var stored: StoredCheckpoint
   var inProgress: InProgress?
-  /// `log.flushedBytes` when the newest one was begun.
+  /// The value of `log.flushedBytes` when the latest checkpoint started.
   var logBytesAtStart: UInt64 = 0
-  /// A peer needs a newer one than the newest: a compaction rewrote what that one names.
+  /// Whether a new checkpoint is needed early, for example because a compaction rewrote its
+  /// segments.
   var isRequested = false
-  /// Segment files on disk.
+  /// The segments that have a file on disk.
   var files: Set<SegmentID>
-  /// The segment that a peer asked for last: it asks for many pieces of it.
+  /// The segment that a peer fetched last, cached because it is fetched in many chunks.
   var servedSegment: (id: SegmentID, bytes: Bytes)?
-  /// Ticks for which segments stay as they are, for a peer is fetching them.
+  /// The remaining ticks for which compaction is paused, because a peer is fetching segments.
   var servingTicks = 0
 }
 
 extension StoreMember {
-  /// Begins a checkpoint where the log has grown enough, or writes its next piece.
+  /// Starts a checkpoint if the log has grown enough, or submits its next write.
   mutating func advanceCheckpoint() {
     if checkpoint.inProgress == nil {
       let newLogBytes = log.flushedBytes - checkpoint.logBytesAtStart
@@ -82,7 +83,8 @@ extension StoreMember {
     } else if let segment = inProgress.missing.popFirst() {
       guard let bytes = keySpace.segment(segment) else {
         guard keySpace.damagedSegment == nil else { return }
-        // A compaction rewrote it meanwhile: what was written of this checkpoint is for the next.
+        // A compaction rewrote the segment. Start a new checkpoint, which reuses the files already
+        // written.
         checkpoint.inProgress = nil
         startCheckpoint()
         submitCheckpointStep()
@@ -102,7 +104,7 @@ extension StoreMember {
     checkpoint.inProgress = inProgress
   }
 
-  /// A piece of the checkpoint is durable; behind the manifest, what it replaces goes.
+  /// Handles a completed checkpoint write. After the manifest, the previous checkpoint is released.
   mutating func handleCheckpointWrite() {
     guard var inProgress = checkpoint.inProgress else {
       preconditionFailure("no checkpoint is being written")
@@ -122,11 +124,12 @@ extension StoreMember {
       .report(.checkpointed(index, bytes: bytes + UInt64(inProgress.manifest.state.count))))
   }
 
-  /// The newest durable checkpoint is this one: the log before it and other files may go.
+  /// Makes this the current checkpoint, and releases the log before it and the unused segment
+  /// files.
   mutating func adoptCheckpoint(_ stored: StoredCheckpoint) {
     checkpoint.stored = stored
     checkpoint.servedSegment = nil
-    // A transfer under way counts on what it has written.
+    // Keep the files of a snapshot transfer in progress.
     let needed = Set(stored.segments).union(snapshots.collected.keys)
     var operations: [DiskOperation] = checkpoint.files.subtracting(needed).sorted().map {
       .remove(CheckpointManifest.file($0))
@@ -139,9 +142,9 @@ extension StoreMember {
 
   // MARK: - Mapped files
 
-  /// Sealed segments that lie in memory and, durable, in files of the newest checkpoint. Those
-  /// files do not change; one that no checkpoint needs loses its name. Encrypted files cannot be
-  /// read in place.
+  /// The sealed segments that are in memory and also in files of the latest checkpoint. Those files
+  /// are immutable, and are unlinked when no checkpoint needs them. Encrypted files cannot be
+  /// mapped.
   public var mappableSegments: [(segment: SegmentID, file: FilePath)] {
     guard configuration.encryption.current == nil else { return [] }
     let stored = Set(checkpoint.stored.segments)
@@ -150,12 +153,12 @@ extension StoreMember {
     }
   }
 
-  /// Reads a segment from its file from now on. False, and nothing changes, where the file does not
-  /// hold it.
+  /// Replaces a segment's memory with its mapped file. Returns false, and changes nothing, if the
+  /// file does not match.
   public mutating func map(_ segment: SegmentID, to file: any MappedFile) -> Bool {
     keySpace.map(segment, to: file)
   }
 
-  /// Gives the pages of mapped segments that were looked at back to the system.
+  /// Releases the resident pages of mapped segments to the operating system.
   public func releaseMappedPages() { keySpace.releaseMappedPages() }
 }

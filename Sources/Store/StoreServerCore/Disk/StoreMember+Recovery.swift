@@ -4,11 +4,11 @@ import Raft
 import WAL
 
 extension StoreMember {
-  /// Starts a member from its data directory, which is made where it is empty. Blocks.
+  /// Starts a member from its data directory, which is initialized if it is empty. Blocks.
   ///
-  /// `seed`: random, another one at every start. `mark`: the last one that a process of this member
-  /// gave; nil where it is lost, as with a machine's power. `map` may give a file of the directory
-  /// as memory, which spares its copy.
+  /// `seed` must be random and differ at each start. `mark` is the last one that this member
+  /// emitted, or nil if it was lost, as in a power failure. `map` may memory-map a file, which
+  /// avoids a copy.
   public static func recover(
     _ configuration: MemberConfiguration, disk: any Disk, time: Moment, seed: UInt64,
     mark: AppliedMark?, map: @escaping (FilePath) -> (any MappedFile)? = { _ in nil }
@@ -75,7 +75,8 @@ extension StoreMember {
         configuration.electionTicks, 1_000 / Int(max(1, configuration.heartbeat.milliseconds))))
     appliedAt = time.instant
     now = time
-    // Numbers of another life never come near: 2^32 of them take longer than any process lives.
+    // Each process starts at a random multiple of 2^32, so its request numbers do not overlap those
+    // of another.
     pendingWrites = PendingWrites(firstNumber: (random.next() >> 32) << 32)
     forwards = ForwardTracker(incarnation: random.next())
     let startupPosition = DiskPosition(term: raft.term, index: raft.lastIndex)
@@ -88,13 +89,13 @@ extension StoreMember {
     keySpace = stored.keySpace
   }
 
-  /// Makes the directory of a member that starts for the first time.
+  /// Initializes the data directory of a member that starts for the first time.
   static func create(
     _ configuration: MemberConfiguration, _ leftovers: [FilePath], _ disk: any Disk, salt: UInt64
   ) throws(MemberError) {
     let (_, logOperations) = WriteAheadLog.create(configuration.wal, salt: salt)
     let content = KeySpace(configuration: configuration.keySpace).checkpoint()
-    // One that joins votes in no configuration until the leader's log brings it one.
+    // A joining member is not a voter until it receives a configuration from the leader.
     let memberList = configuration.initialMemberList
     let manifest = CheckpointManifest(
       snapshot: SnapshotMetadata(
@@ -114,24 +115,24 @@ extension StoreMember {
   }
 }
 
-/// How much a member had when its last process ended, as far as its disk tells.
+/// How far a member had come when its previous process ended, according to its disk.
 struct RecoveredProgress {
-  /// Entries up to here are committed.
+  /// An index that is known to be committed.
   let committed: LogIndex
-  /// This member had no more than that when it stopped; nil where it may have had more.
+  /// The last index that the previous process applied, or nil if that is unknown.
   let lastApplied: LogIndex?
 
-  /// `entries`: the log behind the checkpoint.
+  /// `entries` is the log after the checkpoint.
   init(mark: AppliedMark?, checkpoint: EntryID, entries: [Entry]) {
     let last = entries.last?.id ?? checkpoint
     guard let mark, mark.applied.index >= checkpoint.index else {
-      // Nothing tells of entries behind the checkpoint, if there are any.
+      // Without a usable mark, it is unknown whether any entries after the checkpoint were applied.
       committed = checkpoint.index
       lastApplied = last == checkpoint ? checkpoint.index : nil
       return
     }
-    // Equal identities mean equal logs up to there (Raft §5.3), so all of it is committed. Without
-    // the entry, the log lost what was applied before it was durable here.
+    // If the log contains the marked entry, all entries up to it are committed (Raft §5.3).
+    // Otherwise the log has lost entries that were applied before they were durable on this member.
     guard mark.applied == checkpoint || entries.contains(where: { $0.id == mark.applied }) else {
       committed = checkpoint.index
       lastApplied = nil

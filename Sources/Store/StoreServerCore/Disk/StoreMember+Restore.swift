@@ -4,15 +4,15 @@ public import KVStore
 import Raft
 import WAL
 
-/// Gives a data directory the first state of a new cluster. No member may run in it meanwhile, and
-/// every call blocks.
+/// Writes the initial state of a new cluster to a data directory. No member may be running in it,
+/// and every call blocks.
 extension StoreMember {
-  /// Revisions that a rescued cluster skips, as Kubernetes advises for a restore of etcd. At 1,000
-  /// writes a second they cover eleven days.
+  /// The number of revisions that a restored cluster skips, as Kubernetes advises for an etcd
+  /// restore. At 1,000 writes per second, this covers eleven days.
   public static let skippedRevisions: Int64 = 1_000_000_000
 
-  /// Makes an empty directory that of a member whose state is a backup's. Every member of `memberList`
-  /// must be made of the same backup.
+  /// Initializes an empty data directory from a backup. Every member of `memberList` must be
+  /// restored from the same backup.
   public static func restore(
     _ backup: consuming KeySpace, as configuration: MemberConfiguration,
     among memberList: MemberList,
@@ -21,22 +21,22 @@ extension StoreMember {
     try create(configuration, [], disk, salt: salt)
     var state = backup
     state.startNewCluster(with: memberList, skippingRevisions: skipped)
-    // The state stands behind an entry that no log holds, so whoever joins is sent a snapshot.
+    // The checkpoint ends at an entry that no log contains, so a joining member is sent a snapshot.
     let last = EntryID(term: Term(1), index: LogIndex(1))
     try install(
       state, at: last, voters: memberList.voters, durableFloor: .zero, as: configuration, disk)
   }
 
-  /// Makes the member of this directory a cluster by itself: etcd's `--force-new-cluster`.
+  /// Turns this directory's member into a single-member cluster: etcd's `--force-new-cluster`.
   ///
-  /// Every entry of its log counts as committed, since any may have been acknowledged. The step is
-  /// atomic. Returns the new roster, or nil where the member is alone already and nothing changed.
+  /// Every log entry is treated as committed, because any may have been acknowledged. The change is
+  /// atomic. Returns the new member list, or nil if the cluster already has only this member.
   public static func forceNewCluster(
     _ configuration: MemberConfiguration, disk: any Disk
   ) throws(MemberError) -> MemberList? {
     var stored = try StateLoader(configuration, disk).load()
     let snapshot = stored.checkpoint.snapshot
-    // Raft decides which of the entries follow the checkpoint, and which configuration is in force.
+    // Raft determines which entries follow the checkpoint, and which configuration is in effect.
     let raft = RaftNode(
       configuration: RaftConfiguration(
         id: configuration.id, electionTicks: configuration.electionTicks, seed: 0),
@@ -57,9 +57,10 @@ extension StoreMember {
     return memberList
   }
 
-  /// Makes a member with a damaged log a cluster by itself, with the entries before the damage.
+  /// Turns a member with a damaged log into a single-member cluster, with the entries before the
+  /// damage.
   ///
-  /// The damaged log is moved to `archive`. Returns the new roster and the last revision kept.
+  /// The damaged log is moved to `archive`. Returns the new member list and the last revision kept.
   public static func discardDamagedLog(
     _ configuration: MemberConfiguration, movingTo archive: FilePath, disk: any Disk, salt: UInt64
   ) throws(MemberError) -> (roster: MemberList, revision: Int64) {
@@ -97,7 +98,8 @@ extension StoreMember {
     }
   }
 
-  /// Everybody else counts as removed, so that one who comes back is sent away.
+  /// Returns a member list in which all other members are removed, so that they are rejected if
+  /// they return.
   private static func singleMemberList(
     _ configuration: MemberConfiguration, after applied: MemberList?,
     among raft: ClusterConfiguration
@@ -114,8 +116,8 @@ extension StoreMember {
       version: last.version + 1, members: [configuration.localMember], removed: removed)
   }
 
-  /// Writes a state as the directory's checkpoint. The next start finds the log behind it, and
-  /// begins that anew.
+  /// Writes a state as the directory's checkpoint. The next start finds that the log ends before
+  /// it, and resets the log.
   private static func install(
     _ state: borrowing KeySpace, at last: EntryID, voters: [NodeID], durableFloor: WALPosition,
     as configuration: MemberConfiguration, _ disk: any Disk
@@ -125,7 +127,7 @@ extension StoreMember {
       snapshot: SnapshotMetadata(last: last, configuration: ClusterConfiguration(voters: voters)),
       durableFloor: durableFloor, state: content.manifest)
     do throws(DiskError) {
-      // Whoever has loaded or made the directory has left only whole segments in it.
+      // Loading or creating the directory has left only complete segments in it.
       let written = Set(try disk.list(MemberDirectory.checkpoints))
       for id in content.segments where !written.contains(id.fileName) {
         guard let bytes = state.segment(id) else { preconditionFailure("a state has its segments") }

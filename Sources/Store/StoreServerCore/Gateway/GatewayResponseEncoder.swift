@@ -7,7 +7,7 @@ public import Protobuf
 /// Zero values are omitted, 64-bit integers are strings, and bytes are base64. The elements of a
 /// repeated field must be adjacent and not packed, which holds for every response of the store.
 public struct GatewayResponseEncoder: Sendable {
-  /// What has been written of a JSON object.
+  /// The state of a JSON object that is being written.
   private struct Object: Sendable {
     var isEmpty = true
     /// The repeated field whose array is still open, or 0.
@@ -25,7 +25,7 @@ public struct GatewayResponseEncoder: Sendable {
     isStream = route.method.isServerStreaming
   }
 
-  /// Converts a whole message: the body of a unary response, or one line of a stream.
+  /// Converts a complete message: the body of a unary response, or one line of a stream.
   public func encode(_ bytes: Bytes) throws(ProtobufError) -> Bytes {
     var output = ByteBuffer(capacity: 160 + bytes.count * 2)
     if isStream { output.write("{\"result\":") }
@@ -34,7 +34,7 @@ public struct GatewayResponseEncoder: Sendable {
     return output.take()
   }
 
-  /// Converts the next part of a long unary response. A part consists of whole top-level fields.
+  /// Converts the next part of a long unary response. A part consists of complete top-level fields.
   public mutating func encode(part: Bytes) throws(ProtobufError) -> Bytes {
     var output = ByteBuffer(capacity: 160 + part.count * 2)
     if partial == nil { output.write(UInt8(ascii: "{")) }
@@ -44,7 +44,7 @@ public struct GatewayResponseEncoder: Sendable {
     return output.take()
   }
 
-  /// Whether `encode(part:)` has begun an object that `ending` must close.
+  /// Whether `encode(part:)` has opened an object that `ending` must close.
   public var isPartial: Bool { partial != nil }
 
   /// The last bytes of a response that ends successfully.
@@ -52,7 +52,7 @@ public struct GatewayResponseEncoder: Sendable {
 
   // MARK: - Errors
 
-  /// Returns the JSON form of an error: a whole body, or the last line of a stream.
+  /// Returns the JSON form of an error: a complete body, or the last line of a stream.
   ///
   /// etcd 3.6 sends only `code` and `message`. Clients written for 3.4 and 3.5, such as Patroni 3,
   /// read `error`, `grpc_code` and `http_code`.
@@ -139,7 +139,7 @@ public struct GatewayResponseEncoder: Sendable {
     }
   }
 
-  /// Writes what precedes a value: its name, or a comma within an array.
+  /// Writes the name before a value, or a comma within an array.
   private static func writeName(
     _ field: borrowing GatewaySchema.Field, _ object: inout Object, into output: inout ByteBuffer
   ) {

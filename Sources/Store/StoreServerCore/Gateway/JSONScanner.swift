@@ -50,7 +50,7 @@ struct JSONScanner {
     return true
   }
 
-  /// Consumes what follows an element of an object or array. Returns true for a comma.
+  /// Consumes the delimiter after an element of an object or array. Returns true for a comma.
   mutating func hasMore(before end: Unicode.Scalar) throws(Failure) -> Bool {
     if accept(",") { return true }
     guard accept(end) else { throw expected("',' or '\(end)'") }

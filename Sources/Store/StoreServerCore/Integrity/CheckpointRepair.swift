@@ -3,7 +3,7 @@ import KVStore
 import Raft
 import WAL
 
-/// Repairs a damaged checkpoint with files from a peer, while the member does not run.
+/// Repairs a damaged checkpoint with files from a peer, while the member is stopped.
 ///
 ///     fetch a peer's manifest --> fetch the missing segments --> write the manifest
 ///          ^-- next peer <-- unusable, or timed out --'
@@ -25,7 +25,7 @@ public struct CheckpointRepair {
   private var intact: Set<SegmentID> = []
   private var transfer = Transfer()
   private var attempts = 0
-  /// Peers whose checkpoints were too old, and which are asked to write new ones.
+  /// The peers whose checkpoints were too old. They are requested to write new ones.
   private var outdated: Set<NodeID> = []
   private var effects: [MemberEffect] = []
 
@@ -38,7 +38,7 @@ public struct CheckpointRepair {
     /// The manifest to install; nil while the source's manifest is being fetched.
     var target: CheckpointManifest?
     var sourceIndex = LogIndex.zero
-    /// The last one is being fetched.
+    /// The segments to fetch. The last one is being fetched.
     var missing: [SegmentID] = []
     var buffer = ByteBuffer()
     var expectedChunks = 0

@@ -80,7 +80,7 @@ extension StoreMember {
 
   // MARK: - Alarms
 
-  /// Raises CORRUPT for a peer until it takes part in Raft again or is removed.
+  /// Raises CORRUPT for a peer until it participates in Raft again or is removed.
   ///
   /// The alarm is not replicated, because a replicated one makes every member reject writes.
   mutating func raiseAlarm(forDamaged peer: NodeID) {

@@ -75,7 +75,7 @@ extension StoreMember {
       receiveHashRequest(point, from: configuration.id)
     }
     guard let round = hashCheck.round else { return }
-    // A compaction changes the hash, so peers cannot respond to this request any more.
+    // A compaction changes the hash, so peers can no longer respond to this request.
     if round.point.compactRevision != compactRevision
       || round.deadline.map({ $0 <= now.instant }) == true
     {
@@ -144,7 +144,7 @@ extension StoreMember {
         stop(.diverged(revision: point.revision))
       }
     } else if hashes.count == voters.count {
-      // No majority shows which data is right, so writes stop until an operator decides.
+      // No majority shows which data is correct, so writes stop until an operator decides.
       var alarm = AlarmRequest()
       (alarm.action, alarm.alarm) = (.activate, .corrupt)
       if !keySpace.hasAlarm(.corrupt) { propose(.memberAlarm, alarm.encoded, nil, for: .system) }

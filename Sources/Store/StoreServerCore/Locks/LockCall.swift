@@ -14,11 +14,11 @@ import KVStore
 /// ```
 struct LockCall {
   enum Phase: Equatable {
-    /// A lease is being granted, because the client named none.
+    /// A lease is being granted, because the client specified none.
     case granting
     /// The contender's key is being created.
     case joining
-    /// A read of the queue waits for its turn.
+    /// A read of the lock's keys is queued.
     case checking
     /// A watch waits for the deletion of the preceding key.
     case waiting
@@ -38,7 +38,7 @@ struct LockCall {
   var value: Bytes?
   /// The create revision of the contender's key, once it is known.
   var createRevision: Int64?
-  /// The client is gone, and a write of this call is still pending.
+  /// Whether the client has disconnected while a write of this call is still pending.
   var isAbandoned = false
 
   /// The TTL of a lease that is granted for a call, as in etcd.

@@ -12,11 +12,12 @@ struct LockQueue {
 
   func key(of lease: Int64) -> Bytes { Bytes(joining: [prefix, Bytes(String(lease, radix: 16))]) }
 
-  /// Creates the lease's key, or reads it if it exists. A candidate's value replaces another one.
+  /// Creates the lease's key, or reads it if it exists. A candidate's new value replaces its old
+  /// one.
   func joining(lease: Int64, value: Bytes?) -> TxnRequest {
     let key = key(of: lease)
     let put = RequestOp(request: .put(PutRequest(key: key, value: value ?? Bytes(), lease: lease)))
-    // Reading the prefix makes a client that may not wait fail before it has a key.
+    // Reading the prefix makes a client without read permission fail before its key is created.
     var count = RangeRequest(prefix: prefix)
     count.countOnly = true
     var existing = [RequestOp(request: .range(RangeRequest(key: key, keysOnly: true)))]

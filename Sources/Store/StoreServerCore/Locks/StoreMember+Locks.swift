@@ -111,7 +111,7 @@ extension StoreMember {
 
   // MARK: - Waiting
 
-  /// Reads the queue for a call whose read has come to its turn.
+  /// Reads the lock's keys for a call, once its queued read can be served.
   mutating func checkLockQueue(for origin: RequestOrigin) {
     continueLockCall(origin) { (member, call) throws(KVError) in
       guard let createRevision = call.createRevision else {
@@ -162,7 +162,7 @@ extension StoreMember {
     }
   }
 
-  // MARK: - The end of a call
+  // MARK: - Ending a call
 
   mutating func finishLockCall(_ origin: RequestOrigin, with response: some ProtobufMessage) {
     lockCalls[origin] = nil
@@ -177,7 +177,8 @@ extension StoreMember {
     leave(origin)
   }
 
-  /// The client is gone. What a pending write creates is removed once it is applied.
+  /// Handles a disconnected client. A key or lease from a pending write is removed once it is
+  /// applied.
   mutating func abandonLockCall(_ origin: RequestOrigin) {
     guard let call = lockCalls[origin] else { return }
     guard call.phase == .granting || call.phase == .joining else { return leave(origin) }

@@ -3,7 +3,7 @@ import EtcdAPI
 import KVStore
 import Protobuf
 
-/// The calls that ask who leads an election: Leader and Observe.
+/// The Election methods that report the leader: Leader and Observe.
 extension StoreMember {
   mutating func readLeader(_ call: LockCall, for origin: RequestOrigin) throws(KVError) {
     let leader = try read(call.queue.leader(), for: call)

@@ -1,23 +1,23 @@
 import Base
 import Raft
 
-/// How far a member's disk is, in two numbers that never go down while it is the same disk.
+/// The durable term and log index of a member. Neither decreases unless the disk is rolled back.
 struct DiskPosition: Equatable {
-  /// The term that is durable.
+  /// The durable term.
   var term = Term.zero
-  /// The log is durable up to here. In a promise this is also committed, so no leader cuts it off.
+  /// A durable log index. In a watermark it is also committed, so no leader can truncate it.
   var index = LogIndex.zero
 
   func isBehind(_ other: DiskPosition) -> Bool { term < other.term || index < other.index }
 }
 
-/// A member's word that its disk will never again be behind a position.
+/// A disk position that a member has reported to its peers, and must never fall behind.
 struct DiskWatermark: Equatable {
-  /// A random number that names the start in which the member gave it.
+  /// A random number that identifies the process that reported the watermark.
   let incarnation: UInt64
   let position: DiskPosition
 
-  /// Whether a disk that was found at `position` in the start `incarnation` is older than this promise.
+  /// Returns whether a different process of the member started with a disk behind this watermark.
   func isViolated(by startup: DiskWatermark) -> Bool {
     startup.incarnation != incarnation && startup.position.isBehind(position)
   }
@@ -30,7 +30,7 @@ struct DiskWatermark: Equatable {
 }
 
 extension DiskWatermark {
-  /// Anybody keeps this one, so it stands for a peer of which nothing is remembered.
+  /// A watermark that no disk violates, used for a peer without a recorded one.
   static let empty = DiskWatermark(incarnation: 0, position: DiskPosition())
 
   init(from reader: inout ByteReader) throws(ByteReaderError) {

@@ -2,11 +2,11 @@ import Base
 import EtcdAPI
 import Protobuf
 
-/// Each member publishes this record about itself. It is etcd's `Member` message with more
+/// The record that each member publishes about itself. It is etcd's `Member` message with more
 /// fields, which the first release skips.
 struct MemberRecord: Equatable {
   var member = Member()
-  /// The newest format of the log that the member knows.
+  /// The newest log format that the member supports.
   var format: UInt64 = 1
   /// Whether the member responds to hash requests. Earlier releases skip this field.
   var comparesHashes = false

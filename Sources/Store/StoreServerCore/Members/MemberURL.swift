@@ -4,7 +4,7 @@ public import EtcdAPI
 /// A URL at which a member listens or is reached: `http://host:port`, `https://host:port`,
 /// `unix://path` or `unixs://path`.
 public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible {
-  /// As it was written: member ids are hashes of these texts.
+  /// The URL as it was written. Member IDs are hashes of these strings.
   public let text: String
   public let isSecure: Bool
   /// A name or an address; an IPv6 address without its brackets.
@@ -13,7 +13,7 @@ public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible
   /// The path of a Unix socket. `host` is then the name that a certificate must have.
   public private(set) var socketPath: String?
 
-  /// Refuses with etcd's words (`types.NewURLs`).
+  /// Parses a URL, with the same rules and errors as etcd (`types.NewURLs`).
   public init(parsing text: String) throws(MemberURLError) {
     let trimmed = text.drop { $0 == " " }
     guard let scheme = Self.schemes.first(where: { trimmed.hasPrefix($0.prefix) }) else {
@@ -49,15 +49,15 @@ public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible
     self.port = port
   }
 
-  /// Returns the peer URLs of a member of a roster.
+  /// Returns the valid peer URLs of a member.
   public static func all(of member: Member) -> [MemberURL] {
     member.peerURLs.compactMap { text in
-      // The roster accepts only valid URLs, but a peer may send others.
+      // The replicated member list has only valid URLs, but a peer may send others.
       try? MemberURL(parsing: text)
     }
   }
 
-  /// Whether these may be a member's peer URLs: one at least, each as it would be written here.
+  /// Whether these are valid peer URLs for a member: 1 to 16, each in canonical form.
   static func areValid(_ texts: [String]) -> Bool {
     (try? (1...16).contains(texts.count)
       && texts.allSatisfy { try MemberURL(parsing: $0).text == $0 && $0.utf8.count <= 300 })

@@ -2,28 +2,28 @@ import Base
 import KVStore
 import Raft
 
-/// Holds one member's view of the cluster's membership, and the changes that are under way.
+/// One member's view of the cluster membership, and the changes in progress.
 ///
-///     client --> leader's verdict --> roster (replicated) --> leader --> Raft's configuration
-///                                        \--> every member's peers, which it keeps on its disk
+///     client --> leader validates --> member list (replicated) --> leader --> Raft configuration
+///                                        \--> each member's peers, which it saves on its disk
 struct MembershipState {
-  /// The configuration that was applied last. It is empty at a member that has just joined.
+  /// The last applied Raft configuration. It is empty on a member that has just joined.
   var configuration: ClusterConfiguration
-  /// The newest roster that this member has applied or heard of, with the names that it knows.
+  /// The latest member list that this member has applied or received, with the names that it knows.
   var memberList: MemberList
-  /// These peers were last handed to the server, by the effect `peers` or at the start.
+  /// The peers that were last passed to the server, by the effect `peers` or at startup.
   var peers = Peers()
-  /// Something was applied or heard from which other peers, or another configuration, may follow.
+  /// Whether the peers and the Raft configuration must be recomputed.
   var isChanged = true
-  /// This member was removed, and is no longer needed for that.
+  /// Whether this member was removed, and is no longer needed to commit its removal.
   var isRemoved = false
-  /// Every member has published that it knows this format of the log.
+  /// The newest log format that all members support.
   var commonFormat: UInt64 = 1
   var pendingChanges: [PendingMembershipChange] = []
   var liveness = PeerLiveness()
 }
 
-/// A client's call that is answered once the cluster has followed it.
+/// A client call that gets its response once the change has taken effect in the cluster.
 struct PendingMembershipChange {
   enum Goal {
     case change(MemberChange)

@@ -3,29 +3,31 @@ import EtcdAPI
 import KVStore
 import Raft
 
-/// The cluster as its leader sees it: it judges changes of the roster, and says which configuration
-/// comes next.
+/// The leader's view of the cluster, which validates membership changes and determines the next
+/// Raft configuration.
 ///
-/// A new voter is a learner of Raft until it has started and caught up. So adding one never costs
-/// the quorum, not even under a wrong address.
+/// A new voter is a Raft learner until it has started and caught up. Adding one therefore never
+/// loses the quorum, even with a wrong address.
 struct MembershipValidator {
   var memberList: MemberList
-  /// Those that vote in Raft's configuration now.
+  /// The voters in the current Raft configuration.
   var voters: [NodeID]
-  /// These have published their names.
+  /// The members that have published their names.
   var started: Set<NodeID>
-  /// The leader, and those that answer it.
+  /// The leader and the members that respond to it.
   var alive: Set<NodeID>
-  /// These have nearly all of the log.
+  /// The members that have nearly all of the log.
   var caughtUp: Set<NodeID>
   var learnersMax: Int
 
-  /// Far more than Raft serves well, and fewer than a configuration can name.
+  /// The maximum number of members: far more than Raft handles well, and fewer than a configuration
+  /// can encode.
   static let membersMax = 32
-  /// So many of the latest removals may still be under way somewhere.
+  /// The number of removed members whose URLs are retained, because their removal may still be in
+  /// progress.
   private static let removedURLsMax = 8
 
-  /// Returns the roster that follows from a change. The rules are those of etcd's
+  /// Returns the member list after a change. The rules are those of etcd's
   /// `--strict-reconfig-check`.
   func memberList(after change: MemberChange) throws(MemberChangeError) -> MemberList {
     var (members, removed) = (memberList.members, memberList.removed)
@@ -58,7 +60,8 @@ struct MembershipValidator {
     return MemberList(version: memberList.version + 1, members: members, removed: removed)
   }
 
-  /// The configuration that the roster calls for by now; nil where it would have no quorum.
+  /// The Raft configuration that the member list currently requires, or nil if it would have no
+  /// quorum.
   var nextConfiguration: ClusterConfiguration? {
     let next = memberList.voters.filter { voters.contains($0) || isReady($0) }
     guard hasMajority(of: next) else { return nil }

@@ -1,11 +1,11 @@
 import Base
 import Raft
 
-/// Which peers a leader hears from.
+/// Tracks which peers are responding to the leader.
 struct PeerLiveness {
-  /// Raft forgets this at each check of its quorum. Looked up only.
+  /// When each peer was last active. Raft resets its own flag at each quorum check. Never iterated.
   private var lastActive: [NodeID: Instant] = [:]
-  /// Their connections broke, and nothing has come from them since.
+  /// The peers whose connections broke, and that have sent nothing since.
   private var disconnectedPeers: [NodeID] = []
 
   mutating func update(_ progress: [PeerProgress], at now: Instant) {

@@ -1,23 +1,23 @@
 public import Base
 public import Raft
 
-/// Remembers the last start of each peer, and how far its disk had come in that start.
+/// The last disk watermark that each peer has reported.
 ///
 /// The file `watermarks` is little-endian: magic `KEELPRM\n`, version u32, CRC-32C u32 of the rest,
-/// a count (u8), and for each peer its id, start, term and index (u64 each). It is written in
-/// place, and whatever follows means nothing. A file that cannot be read counts as empty: the
-/// member then only cannot tell on its peers until they have spoken again.
+/// a count (u8), and for each peer its ID, incarnation, term and index (u64 each). It is written in
+/// place, and trailing bytes are ignored. An unreadable file counts as empty, which only disables
+/// rollback detection until the peers report again.
 public struct PeerWatermarks {
   private var watermarks: [NodeID: DiskWatermark] = [:]
   private var hasFile = false
-  /// The file lacks something that was heard.
+  /// Whether there are changes that are not in the file yet.
   private(set) var isChanged = false
 
   static let file: FilePath = "promises"
   private static let magic: Bytes = "KEELPRM\n"
   private static let version: UInt32 = 1
 
-  /// Reads what a data directory remembers. Blocks.
+  /// Reads the watermarks from a data directory. Blocks.
   public init(on disk: any Disk) {
     do {
       let bytes = try disk.read(Self.file, offset: 0, count: 16 << 10)
@@ -40,12 +40,13 @@ public struct PeerWatermarks {
 
   subscript(peer: NodeID) -> DiskWatermark? { watermarks[peer] }
 
-  /// Returns how far a peer has promised its log to be.
+  /// Returns the log index of a peer's watermark, or zero if it has none.
   public func watermarkIndex(of peer: NodeID) -> LogIndex {
     watermarks[peer]?.position.index ?? .zero
   }
 
-  /// Takes a peer's promise, unless the disk that it started with breaks the one before.
+  /// Records a peer's watermark, unless the peer started with a disk that violates the previous
+  /// one.
   mutating func record(
     _ watermark: DiskWatermark, of peer: NodeID, startedAt startup: DiskWatermark
   ) {
@@ -56,7 +57,7 @@ public struct PeerWatermarks {
     isChanged = true
   }
 
-  /// Forgets those who are no members any more, and returns what makes the rest durable.
+  /// Drops the watermarks of former members, and returns the operations that persist the rest.
   mutating func write(keeping members: [NodeID]) -> [DiskOperation] {
     watermarks = watermarks.filter { members.contains($0.key) }
     let sorted = watermarks.sorted { $0.key < $1.key }.prefix(MembershipValidator.membersMax)

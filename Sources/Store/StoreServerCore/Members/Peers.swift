@@ -2,15 +2,15 @@ public import Base
 public import EtcdAPI
 public import KVStore
 
-/// The members that this one talks to.
+/// The members that this member exchanges frames with.
 public struct Peers: Equatable, Sendable {
-  /// The newest roster that is known. With it the member finds its peers at its next start.
+  /// The latest known member list, which the member uses to find its peers at the next start.
   public var memberList = MemberList()
-  /// Those that are removed, but still count in Raft's configuration.
+  /// The members that are removed from the list, but are still in the Raft configuration.
   var pendingRemoval: [Member] = []
-  /// Those that are removed for good. Whoever comes under such an id is told so.
+  /// The IDs of permanently removed members. A peer with such an ID is notified of its removal.
   public var removed: [NodeID] = []
 
-  /// Everybody that frames go to and come from, this member included.
+  /// All members that frames are exchanged with, including this one.
   public var members: [Member] { memberList.members + pendingRemoval }
 }

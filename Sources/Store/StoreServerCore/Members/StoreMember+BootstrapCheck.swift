@@ -3,20 +3,20 @@ import EtcdAPI
 import KVStore
 import Raft
 
-/// Keeps a member that lost its whole data directory from voting under its old name.
+/// Prevents a member that lost its entire data directory from voting with its old ID.
 ///
-/// A member with an empty log asks each peer whether it knows it, and hears Raft's messages from a
-/// peer only behind its answer. What a member publishes of itself, once its log is durable, says
-/// that it took part before: then this empty log is not its first.
+/// A member with an empty log queries each peer, and ignores that peer's Raft messages until it
+/// responds. A member publishes its attributes once its log is durable, so a peer that has them
+/// proves that the member participated before and has lost its log.
 struct BootstrapCheck {
-  /// The log was empty at the start and still is.
+  /// Whether the log was empty at startup and still is.
   var hasEmptyLog: Bool
-  /// Peers that do not know this member. Looked up only.
+  /// The peers that have confirmed that this member is new. Never iterated.
   var clearedBy: Set<NodeID> = []
 }
 
 extension StoreMember {
-  /// Whether Raft may hear a peer's messages.
+  /// Whether a peer's Raft messages may be processed.
   func acceptsRaftMessages(from peer: NodeID) -> Bool {
     !bootstrapCheck.hasEmptyLog || bootstrapCheck.clearedBy.contains(peer)
   }
@@ -25,7 +25,7 @@ extension StoreMember {
     send(PeerFrame.bootstrapCheck, to: peer)
   }
 
-  /// Asks the peers that have not answered.
+  /// Queries the peers that have not responded yet.
   mutating func tickBootstrapCheck() {
     guard bootstrapCheck.hasEmptyLog else { return }
     if raft.durableIndex > .zero {

@@ -4,7 +4,8 @@ import KVStore
 import Protobuf
 import Raft
 
-/// The calls that change members: MemberAdd, MemberRemove, MemberUpdate, MemberPromote, MoveLeader.
+/// The methods that change the membership: MemberAdd, MemberRemove, MemberUpdate, MemberPromote and
+/// MoveLeader.
 extension StoreMember {
   mutating func handleMemberChange(
     _ origin: RequestOrigin, _ method: Method, _ identity: ClientIdentity?, _ body: Bytes
@@ -32,7 +33,7 @@ extension StoreMember {
       member.isLearner = request.isLearner
       return MemberChange(.add, member)
     }
-    // The requests to remove and to promote are one to update without its URLs.
+    // Remove and promote requests are encoded like an update request without URLs.
     let request: MemberUpdateRequest = try RequestCheck.decode(body)
     member.id = request.id
     if method == .memberUpdate { member.peerURLs = request.peerURLs.sorted() }
@@ -41,8 +42,9 @@ extension StoreMember {
     return MemberChange(action, member)
   }
 
-  /// Whether every member that has to read the change knows its format. One that is being removed
-  /// need not, unless it leads: its disk may have been lost before the upgrade.
+  /// Whether every member that must apply the change supports its format. A member that is being
+  /// removed is exempt unless it is the leader, because its disk may have been lost before the
+  /// upgrade.
   func isSupportedByAllMembers(_ change: MemberChange) -> Bool {
     let needed =
       change.action == .replace ? RollbackDetector.format : KVCommand.Kind.memberChange.format
@@ -52,14 +54,14 @@ extension StoreMember {
     }
   }
 
-  /// Returns the command, with this leader's verdict if it changes members; nil for one that must
-  /// not enter the log.
+  /// Returns the command, with the leader's verdict if it is a membership change. Returns nil if it
+  /// must not enter the log.
   func validated(_ command: KVCommand) -> KVCommand? {
     guard command.kind == .memberChange else {
       return command.kind.format == 1 || isSupportedByAllMembers(command.kind) ? command : nil
     }
     guard var change = try? MemberChange(decoding: command.body) else { return nil }
-    // A member was started with an older program since the origin looked.
+    // A member may have restarted with an older release since the origin checked.
     guard isSupportedByAllMembers(change) else { return nil }
     let (validator, requested) = (validator, change)
     change.decision = Result { () throws(MemberChangeError) in
@@ -83,7 +85,7 @@ extension StoreMember {
     wait(for: .leader(target), respondingTo: origin)
   }
 
-  // MARK: - Answers
+  // MARK: - Responses
 
   mutating func wait(for goal: PendingMembershipChange.Goal, respondingTo origin: RequestOrigin) {
     let deadline = requestDeadline
@@ -107,7 +109,8 @@ extension StoreMember {
     }
   }
 
-  /// Whoever was answered may switch a removed member off, and count on a promoted one's vote.
+  /// Whether the change has taken effect. After the response, the client may shut down a removed
+  /// member or rely on a promoted member's vote.
   private func isReached(_ goal: PendingMembershipChange.Goal) -> Bool {
     let applied = membership.configuration
     switch goal {
@@ -124,10 +127,10 @@ extension StoreMember {
   }
 
   private func response(to goal: PendingMembershipChange.Goal) -> Bytes {
-    // etcd's answer to MoveLeader is empty, without even a header.
+    // etcd's response to MoveLeader is empty, without even a header.
     guard case .change(let change) = goal else { return MoveLeaderResponse().encoded }
     let list = memberListResponse
-    // The answers to the other three calls have the fields of MemberList's.
+    // The responses to remove, update and promote have the same fields as that of MemberList.
     guard change.action == .add else { return list.encoded }
     var response = MemberAddResponse()
     (response.header, response.member, response.members) = (
@@ -136,7 +139,7 @@ extension StoreMember {
     return response.encoded
   }
 
-  /// etcd: the header's revision is 0 where no key is touched.
+  /// The response to MemberList. As in etcd, the header's revision is 0 because no key is accessed.
   var memberListResponse: MemberListResponse {
     var header = header
     header.revision = 0

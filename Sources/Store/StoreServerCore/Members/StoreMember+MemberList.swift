@@ -3,13 +3,13 @@ import EtcdAPI
 public import KVStore
 import Raft
 
-/// Keeps the peers and Raft's configuration in step with the roster.
+/// Keeps the peers and the Raft configuration in sync with the member list.
 extension StoreMember {
-  /// The members that this one talks to; `MemberEffect.peers` tells of each change.
+  /// The current peers. `MemberEffect.peers` reports each change.
   public var peers: Peers { membership.peers }
 
-  /// The members as MemberList shows them. One that has not published itself has no name and no
-  /// client URLs, as etcd's that never started.
+  /// The members as MemberList reports them. As in etcd, a member that has not published its
+  /// attributes has no name and no client URLs.
   public var reportedMemberList: MemberList {
     var memberList = keySpace.memberList ?? membership.memberList
     memberList.members = memberList.members.map { entry in
@@ -17,7 +17,7 @@ extension StoreMember {
       let published = publishedRecord(of: NodeID(entry.id))?.member
       member.name = published?.name ?? ""
       member.clientURLs = published?.clientURLs ?? []
-      // Until there is a roster, each member says itself where it is.
+      // Until there is a replicated member list, each member publishes its own peer URLs.
       if memberList.version == 0, let published { member.peerURLs = published.peerURLs }
       return member
     }
@@ -26,25 +26,25 @@ extension StoreMember {
 
   var isLearner: Bool { membership.memberList[configuration.id]?.isLearner ?? false }
 
-  /// Returns what a member has published of itself.
+  /// Returns the record that a member has published about itself.
   func publishedRecord(of id: NodeID) -> MemberRecord? {
     let published = keySpace.memberAttributes.first { $0.member == id }
     return published.flatMap { MemberRecord(decoding: $0.record) }
   }
 
-  /// Returns the newest format of the log that a member is known to know.
+  /// Returns the newest log format that a member is known to support.
   func format(of id: NodeID) -> UInt64 {
-    // The one that judges may be asked before it has published itself.
+    // The leader may have to validate a command before it has published its own record.
     if id == configuration.id, id == raft.leader || membership.memberList.members.count == 1 {
       return configuration.format
     }
-    // A successor that has not started must not hold the others back. Its program is a new one,
-    // since the first release cannot join.
+    // An added member that has not started must not block the others. It runs a recent release,
+    // because the first release cannot join.
     return publishedRecord(of: id)?.format
       ?? (membership.memberList.version > 0 ? configuration.format : 1)
   }
 
-  /// Whether every member can read a command of this kind.
+  /// Whether every member can decode a command of this kind.
   func isSupportedByAllMembers(_ kind: KVCommand.Kind) -> Bool {
     reportedMemberList.members.allSatisfy { format(of: NodeID($0.id)) >= kind.format }
   }
@@ -58,15 +58,15 @@ extension StoreMember {
     }
   }
 
-  /// Takes a roster that a peer has applied. A member that was away would otherwise not know its
-  /// leader, if that one has joined since.
+  /// Adopts a newer member list from a peer. A member that was offline would otherwise not know a
+  /// leader that has joined since.
   mutating func adoptMemberList(from memberList: MemberList) {
     guard memberList.version > membership.memberList.version else { return }
     membership.memberList = memberList
     membership.isChanged = true
   }
 
-  /// Tells a peer the roster. Where one exists, every member knows its format.
+  /// Sends the replicated member list to a peer. If one exists, every member supports its format.
   mutating func sendMemberList(to peer: NodeID) {
     if membership.memberList.version > 0 { send(.memberList(membership.memberList), to: peer) }
   }
@@ -82,7 +82,7 @@ extension StoreMember {
     if !membership.pendingChanges.isEmpty { respondToPendingChanges() }
   }
 
-  // MARK: - Every member
+  // MARK: - Peers
 
   private mutating func updatePeers() {
     let before = membership.peers
@@ -98,7 +98,7 @@ extension StoreMember {
     }
   }
 
-  /// Brings `membership.peers` up to date with what is applied and known, and returns them.
+  /// Updates `membership.peers` from the applied state and the latest member list, and returns it.
   @discardableResult
   mutating func recomputePeers() -> Peers {
     if let memberList = keySpace.memberList, memberList.version > membership.memberList.version {
@@ -108,7 +108,7 @@ extension StoreMember {
       membership.memberList.members[index].name =
         publishedRecord(of: NodeID(member.id))?.member.name ?? ""
     }
-    // Until the configuration without it is committed, an election may still need a removed one.
+    // An election may need a removed member until the configuration without it is committed.
     let applied = membership.configuration.members
     let removed = applied.isEmpty ? [] : (keySpace.memberList?.removed ?? []).map { NodeID($0.id) }
     var peers = Peers(
@@ -120,28 +120,29 @@ extension StoreMember {
     return peers
   }
 
-  // MARK: - The leader
+  // MARK: - Raft configuration
 
-  /// Proposes the next configuration on the way to the roster.
+  /// Proposes the next Raft configuration toward the member list, if this member is the leader.
   private mutating func reconcileRaftConfiguration() {
-    // With its clock a leader has applied all that its predecessors did to the roster.
+    // Once it has a clock, a leader has applied all membership changes of earlier leaders.
     guard keySpace.memberList != nil, clusterClock != nil else { return }
     let validator = validator
-    // A leader that removed itself would leave the others to wait for an election.
+    // A removed leader transfers leadership first, so that the others need not wait for an
+    // election.
     guard validator.memberList[configuration.id] != nil else { return transferLeadership() }
     guard let next = validator.nextConfiguration, next != raft.configuration else { return }
     var raftEffects: [RaftEffect] = []
     do throws(ProposalError) {
       _ = try raft.proposeConfiguration(next, into: &raftEffects)
     } catch {
-      // The change before this one is under way, and the next tick tries again.
+      // The previous change is still in progress. The next tick retries.
       return
     }
     perform(raftEffects)
   }
 
   var validator: MembershipValidator {
-    // etcd asks for nine tenths of the log, which of a long one may lack hours.
+    // etcd requires 90% of the log, which for a long log may be hours behind.
     let allowedLag = min(raft.commitIndex.value / 10, 1_000)
     let since = now.instant + (.zero - configuration.heartbeat * (configuration.electionTicks / 2))
     let alive = raft.progress.filter { membership.liveness.isAlive($0, since: since) }
@@ -156,8 +157,8 @@ extension StoreMember {
       learnersMax: configuration.limits.learnersMax)
   }
 
-  /// Hands leadership to the voter that holds most of the log; nothing where this member does not
-  /// lead or is alone.
+  /// Transfers leadership to the most up-to-date voter. Does nothing if this member is not the
+  /// leader or has no active peer.
   mutating func transferLeadership() {
     let candidates = raft.progress.filter { peer in
       raft.configuration.isVoter(peer.id) && peer.isActive && membership.memberList[peer.id] != nil

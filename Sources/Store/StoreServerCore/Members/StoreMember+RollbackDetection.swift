@@ -3,29 +3,29 @@ import EtcdAPI
 import KVStore
 import Raft
 
-/// Finds out that a member was started from an older copy of its disk.
+/// Detects that a member was started from an older copy of its disk.
 ///
-/// Such a member may have forgotten votes and entries that others count on. So each member tells
-/// its peers how far its disk is, and they remind it of that before anything else when it comes
-/// back. One whose disk is behind stops, and asks to be replaced under a new id.
+/// Such a member may have lost votes and entries that others rely on. Each member therefore reports
+/// a disk watermark to its peers, which send it back as the first frame of a new connection. A
+/// member whose disk is behind its watermark stops, and requests a new member ID.
 struct RollbackDetector {
-  /// What this member found on its disk at this start.
+  /// This member's disk position at startup.
   let startup: DiskWatermark
-  /// The last term that the log has made durable.
+  /// The last durable term.
   var durableTerm: Term
   var peerWatermarks: PeerWatermarks
   var ticks = 0
-  /// The ledger is not written before this time, unless a peer leaves.
+  /// The earliest time of the next write of the watermarks, unless a peer disconnects.
   var nextWrite: Instant
 
-  /// The format of the log that came with these frames, and with the replacement of a member.
+  /// The log format that introduced watermark frames and member replacement.
   static let format: UInt64 = 3
-  /// So many exchanges go by between two measurements of the round trip.
+  /// The number of exchanges between two measurements of the round-trip time.
   static let exchangesPerPing = 5
 }
 
 extension StoreMember {
-  /// Exchanges promises once in each election time-out.
+  /// Exchanges watermarks once per election timeout.
   mutating func tickRollbackDetector() {
     rollbackDetector.ticks += 1
     if now.instant >= rollbackDetector.nextWrite { saveWatermarks() }
@@ -83,7 +83,7 @@ extension StoreMember {
     effects.append(.report(.roundTrip(to: peer, .nanoseconds(nanoseconds))))
   }
 
-  /// Proposes a successor for a member that has stopped with an older disk, and asks for that.
+  /// Proposes a new member ID for a member that has stopped with outdated data and requested one.
   mutating func proposeReplacement(of id: NodeID) {
     guard id != configuration.id, membership.memberList[id] != nil, raft.leader != nil,
       !systemProposals.isPending(.replacement, pendingWrites)

@@ -7,7 +7,7 @@ import KVStore
 /// Measuring reads all of a node's keys, so writes are added to the last measurement until they
 /// amount to a fraction of the limit.
 struct NodeQuotas {
-  /// By common name. Looked up only.
+  /// The accounts by common name. Never iterated.
   fileprivate var accounts: [Bytes: Account] = [:]
 
   fileprivate static let accountsMax = 20_000
@@ -65,7 +65,7 @@ extension StoreMember {
     _ usage: SpaceUsage, to account: inout NodeQuotas.Account, of name: Bytes
   ) -> EtcdStatus? {
     let quota = configuration.limits.quotaBytes
-    // A node cannot compact, so its history counts only once space is getting short.
+    // A node cannot compact, so its history counts only when more than half of the quota is used.
     let withHistory = keySpace.sizeBytes > quota / 2
     let limit =
       withHistory
@@ -96,7 +96,7 @@ extension StoreMember {
   }
 
   private func space(for put: PutRequest) -> SpaceUsage {
-    // Such a put copies whichever value the key has when it is applied.
+    // A put with `ignoreValue` copies the value that the key has when it is applied.
     let value = put.ignoreValue ? configuration.limits.requestBytesMax : put.value.count
     return SpaceUsage(bytes: put.key.count + value + NodeQuotas.recordOverheadBytes, records: 1)
   }

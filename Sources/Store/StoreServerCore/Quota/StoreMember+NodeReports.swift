@@ -3,7 +3,7 @@ import EtcdAPI
 import KVStore
 
 extension StoreMember {
-  /// Refuses a put by the controller manager to a key that belongs to a node.
+  /// Rejects a put by the controller manager to a key that belongs to a node.
   ///
   /// Its role covers all of `/nodes/`, because it writes every node's desired keys and deletes the
   /// reports of removed nodes. The check runs before the proposal, so members of different versions

@@ -12,7 +12,7 @@ extension StoreMember {
     CertificateRoles.node, "controller-manager", "scheduler",
   ]
   private static let reserveBytesMin: UInt64 = 8 << 20
-  /// One per member. Only an administrator can raise more.
+  /// The maximum number of alarms to suspend: one per member. Only an administrator can raise more.
   private static let suspendedAlarmsMax = 32
 
   var isOverQuota: Bool { keySpace.sizeBytes >= configuration.limits.quotaBytes }
@@ -64,7 +64,7 @@ extension StoreMember {
 
   /// Returns a batch's commands, with the alarm suspended around those that may use the reserve.
   ///
-  /// Members of every release refuse puts while the alarm is active. Clearing and raising it within
+  /// Members of every release reject puts while the alarm is active. Clearing and raising it within
   /// one batch has the same result on all of them, and no client can observe it.
   func usingReserve(_ commands: [KVCommand]) -> [KVCommand] {
     guard keySpace.hasAlarm(.nospace) else { return commands }
@@ -88,7 +88,8 @@ extension StoreMember {
     return size < quota || size - quota < max(quota / 10, Self.reserveBytesMin)
   }
 
-  /// A new alarm always names the leader, so that members which raise it together raise one.
+  /// Encodes a NOSPACE request. A new alarm always names the leader, so that concurrent requests
+  /// raise only one.
   private static func noSpace(_ action: AlarmRequest.AlarmAction, _ member: UInt64) -> Bytes {
     AlarmRequest(action: action, memberID: member, alarm: .nospace).encoded
   }
