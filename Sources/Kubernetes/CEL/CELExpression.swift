@@ -1,18 +1,18 @@
 import Base
 
-/// An expression of the Common Expression Language that has been parsed and checked, as Kubernetes
-/// has that language (github.com/google/cel-spec, doc/langdef.md).
+/// A parsed and type-checked expression in the Kubernetes variant of the Common Expression Language
+/// (github.com/google/cel-spec, doc/langdef.md).
 ///
-///     text --Parser--> Syntax --Checker--> Term --Evaluation--> Value
-///                                            \--CostEstimate--> estimated cost
+///     text --CELParser--> Syntax --Checker--> TypedNode --Evaluation--> Value
+///                                                 \--CostEstimate--> estimated cost
 public struct CELExpression: Sendable {
-  /// The result has this type. It is `dyn` where only the evaluation can tell.
+  /// The type of the result. It is `dyn` if the type is known only at run time.
   public let type: CELType
-  /// The declared variables that it reads.
+  /// The declared variables that the expression reads.
   public let variables: Set<String>
   private let term: TypedNode
 
-  /// Throws with all faults of types, or with the first fault of syntax.
+  /// Compiles an expression. Throws all type errors, or the first syntax error.
   public init(
     _ text: String, variables declared: [String: CELType] = [:], library: Library = .kubernetes
   ) throws(CompileError) {
@@ -28,7 +28,8 @@ public struct CELExpression: Sendable {
     variables = checker.usedVariables
   }
 
-  /// Evaluates it, and takes its cost from `budget`. Kubernetes gives each expression 1,000,000.
+  /// Evaluates the expression, and subtracts its cost from `budget`. Kubernetes allows 1,000,000
+  /// for each expression.
   public func evaluate(
     _ values: [String: Value] = [:], budget: inout UInt64
   ) throws(CELRuntimeError) -> Value {
@@ -44,15 +45,15 @@ public struct CELExpression: Sendable {
   }
 }
 
-/// Says why a text is no expression. Its description is laid out as Kubernetes' is.
+/// The errors in an invalid expression. The description has the same format as in Kubernetes.
 public struct CompileError: Error, Equatable, Sendable, CustomStringConvertible {
-  /// They are in the order of their places.
+  /// The issues, sorted by position.
   public let issues: [Issue]
   private let text: String
 
   public struct Issue: Error, Equatable, Sendable {
     public let message: String
-    /// It counts Unicode scalars from 0.
+    /// The zero-based position, in Unicode scalars.
     public let offset: Int
 
     init(_ message: String, at offset: Int) {
@@ -61,7 +62,7 @@ public struct CompileError: Error, Equatable, Sendable, CustomStringConvertible 
     }
   }
 
-  /// Each repeats a line of the text.
+  /// The number of issues is limited, because each one quotes a line of the source.
   private static let issuesMax = 100
 
   fileprivate init(issues: [Issue], text: String) {
@@ -82,9 +83,9 @@ public struct CompileError: Error, Equatable, Sendable, CustomStringConvertible 
   }
 }
 
-/// Says why an expression has no value.
+/// An error from the evaluation of an expression.
 public enum CELRuntimeError: Error, Equatable, Sendable, CustomStringConvertible {
-  /// `&&`, `||`, `all` and `exists` get over this where their other operands decide.
+  /// `&&`, `||`, `all` and `exists` ignore this error if their other operands determine the result.
   case failed(String)
   case overBudget
 

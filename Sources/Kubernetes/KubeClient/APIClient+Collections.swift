@@ -16,13 +16,13 @@ extension APIClient {
       let page = try JSONValue(response: response.body, status: Int(response.status.rawValue))
       objects += page["items"]?.array ?? []
       guard let next = page["metadata"]?["continue"]?.string, !next.isEmpty else { return objects }
-      // The token is Base64 for URLs.
+      // The token is URL-safe Base64.
       target = "\(paged)&continue=\(next)"
     }
   }
 
-  /// Tells a collection's objects and then each change, until the stream is dropped, its task is
-  /// cancelled, or `limit` has passed. A request that fails is told, and tried again.
+  /// Streams a collection's objects and then each change, until the stream is dropped, its task is
+  /// cancelled, or `limit` has passed. A failed request is reported and retried.
   public func watchCollection(_ path: String, for limit: Duration? = nil) -> AsyncStream<
     CollectionChange
   > {
@@ -37,8 +37,8 @@ extension APIClient {
 
   /// Watches a collection, and returns its objects as soon as they meet the condition.
   ///
-  /// Returns nil after `limit`, or when the task is cancelled. Fails if the server refuses the
-  /// request, or has never answered.
+  /// Returns nil after `limit`, or when the task is cancelled. Throws if the server rejects the
+  /// request or has never responded.
   public func wait(for path: String, within limit: Duration, until condition: ([JSONValue]) -> Bool)
     async throws(APIFailure) -> [JSONValue]?
   {

@@ -6,10 +6,10 @@ import KubeClientCore
 import Transport
 
 extension APIClient {
-  /// Makes a part of a container's input, at the time when it can be sent.
+  /// Produces a chunk of a container's input when the chunk can be sent.
   public typealias InputPart = @Sendable () throws -> Bytes
 
-  /// Tells the lines of an answer as they come, such as those of a log that is followed.
+  /// Streams the lines of a response as they arrive, such as those of a followed log.
   public func lines(of path: String) -> AsyncThrowingStream<String, any Error> {
     let (lines, output) = AsyncThrowingStream.makeStream(of: String.self)
     let stream = LoopBound(on: loop) { [route] in
@@ -87,9 +87,9 @@ extension APIClient {
     }
   }
 
-  /// Watches several collections, and tells the objects of each after any change. A slow reader
-  /// gets only the newest state. Fails if the server refuses a request, or has never answered.
-  /// The stream ends after `limit`.
+  /// Watches several collections, and yields the objects of all of them after each change. A slow
+  /// reader gets only the newest state. Fails if the server rejects a request or has never
+  /// responded. The stream ends after `limit`.
   public func snapshots(of paths: [String], for limit: Duration? = nil) -> AsyncThrowingStream<
     [[JSONValue]], any Error
   > {

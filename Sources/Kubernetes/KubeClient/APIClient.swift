@@ -16,7 +16,7 @@ public struct APIClient: Sendable {
   /// Replaces the default User-Agent, except in watches.
   public var userAgent: String?
 
-  /// Reads the kubeconfig's context of that name, or else its current one. Nothing is dialled yet.
+  /// Loads the named kubeconfig context, or the current one. Does not connect yet.
   public init(
     kubeconfig path: String, context name: String? = nil, bodyBytesMax: Int = 16 << 20,
     loop: EventLoop
@@ -34,7 +34,7 @@ public struct APIClient: Sendable {
     self.loop = loop
   }
 
-  /// The context names the server and the user's namespace.
+  /// The kubeconfig context, which specifies the server and the default namespace.
   public var context: KubeconfigContext { route.context }
 
   /// Returns the response, whatever its status is.
@@ -62,7 +62,7 @@ public struct APIClient: Sendable {
     try await call("POST", path, sending: object, as: "application/json")
   }
 
-  /// Applies the object on the server's side. `manager` takes over the fields that others own.
+  /// Applies the object with server-side apply. `manager` takes ownership of conflicting fields.
   @discardableResult
   public func apply(_ object: JSONValue, at path: String, manager: String)
     async throws(APIFailure) -> JSONValue
@@ -78,13 +78,13 @@ public struct APIClient: Sendable {
     try await call("PATCH", path, sending: patch, as: "application/merge-patch+json")
   }
 
-  /// Begins the object's deletion. Returns false if there was no such object.
+  /// Requests the object's deletion. Returns false if the object does not exist.
   @discardableResult
   public func delete(_ path: String) async throws(APIFailure) -> Bool {
     try await callIfFound("DELETE", path) != nil
   }
 
-  /// Makes the write, and returns the object as it was stored. A deletion returns nil.
+  /// Performs the write, and returns the stored object, or nil for a deletion.
   @discardableResult
   public func perform(_ write: APIWrite) async throws(APIFailure) -> JSONValue? {
     let isDeletion = write.method == "DELETE"

@@ -6,13 +6,13 @@ import KubeClientCore
 import Linux
 import Transport
 
-/// A kubeconfig's context, made ready for dialling.
+/// The HTTP client, server address and credentials for a kubeconfig context.
 final class APITransport: Sendable {
   let context: KubeconfigContext
   let http: HTTPClient
   let server: HTTPClient.Server
-  /// OpenSSL reads credentials from files. Those within the kubeconfig lie in this one, which is in
-  /// memory alone.
+  /// An in-memory file with the credentials embedded in the kubeconfig, because OpenSSL reads
+  /// credentials from files.
   private let embedded: FileDescriptor
 
   init(_ context: KubeconfigContext, bodyBytesMax: Int, loop: EventLoop) throws {
@@ -23,7 +23,7 @@ final class APITransport: Sendable {
     }
     let embedded = try Files.seal(texts.take(), named: "credentials")
     let tls = Self.tls(of: context, embeddedIn: "/proc/self/fd/\(embedded.rawValue)")
-    // Looking a name up blocks, and must not hold up the loop.
+    // Name resolution blocks, so it must not run on the loop.
     let workers = SocketHost(context.server.host) == nil ? try WorkerPool(threads: 1) : nil
     let settings = ChannelSettings(tls: try TLSContext(tls), workers: workers)
     http = HTTPClient(loop: loop, settings: settings, bodyBytesMax: bodyBytesMax)

@@ -5,7 +5,7 @@ import KubeClientCore
 import Linux
 import Transport
 
-/// Makes the requests of a `CollectionFollower`, on the loop's thread.
+/// Sends the requests of a `CollectionFollower`, on the loop's thread.
 final class CollectionWatch {
   private var follower: CollectionFollower
   private let route: APITransport
@@ -13,7 +13,7 @@ final class CollectionWatch {
   private let output: AsyncStream<CollectionChange>.Continuation
   private var random = PRNG(seed: Machine.randomWord())
   private var stream: HTTPConnection?
-  /// This ends a request that takes too long, or the pause before the next one.
+  /// The timer for the request timeout, or for the delay before the next request.
   private var timer: LoopTimer?
   private var deadline: LoopTimer?
 
@@ -54,7 +54,8 @@ final class CollectionWatch {
       case .failed(let error): throw route.failure(error)
       case .end:
         try follower.end(into: &changes)
-        // Only a list is followed at once: a server that stops ends every watch as it comes.
+        // Continue immediately only after a list, because a server that is shutting down closes
+        // every new watch right away.
         request(after: changes.isEmpty ? Backoff.ofCalls.first : .zero)
       }
     } catch {

@@ -1,7 +1,7 @@
 public import Base
 public import JSON
 
-/// One change of an object, as the request that makes it.
+/// A request that changes one object.
 public struct APIWrite: Equatable, Sendable, CustomStringConvertible {
   public let method: String
   public let path: String
@@ -10,7 +10,7 @@ public struct APIWrite: Equatable, Sendable, CustomStringConvertible {
 
   public var description: String { "\(method) \(path)" }
 
-  /// The server checks this write as it would the real one, but stores nothing.
+  /// The same write as a dry run, which the server validates but does not persist.
   public var dryRun: APIWrite {
     let path = path + (path.contains("?") ? "&" : "?") + "dryRun=All"
     return APIWrite(method: method, path: path, body: body, contentType: contentType)
@@ -21,7 +21,7 @@ public struct APIWrite: Equatable, Sendable, CustomStringConvertible {
     APIWrite(method: "POST", path: address.collectionPath, body: address.object(fields))
   }
 
-  /// Applies the fields on the server's side. `manager` takes over those that others own.
+  /// Applies the fields with server-side apply. `manager` takes ownership of conflicting fields.
   public static func apply(_ address: ObjectAddress, _ fields: JSONValue, manager: String)
     -> APIWrite
   {
@@ -30,13 +30,14 @@ public struct APIWrite: Equatable, Sendable, CustomStringConvertible {
       body: address.object(fields), contentType: "application/apply-patch+yaml")
   }
 
-  /// Merges the patch (RFC 7386). If it names a `resourceVersion`, any other fails with 409.
+  /// Applies a merge patch (RFC 7386). If it has a `resourceVersion` that is not current, it fails
+  /// with 409.
   public static func patch(_ address: ObjectAddress, _ patch: JSONValue) -> APIWrite {
     APIWrite(
       method: "PATCH", path: address.path, body: patch, contentType: "application/merge-patch+json")
   }
 
-  /// Replaces the whole status. Fails with 409 if the object is no longer as it was `observed`.
+  /// Replaces the entire status. Fails with 409 if the object has changed since `observed`.
   public static func status(_ address: ObjectAddress, _ status: JSONValue, observed: JSONValue)
     -> APIWrite
   {
@@ -45,7 +46,7 @@ public struct APIWrite: Equatable, Sendable, CustomStringConvertible {
     return APIWrite(method: "PUT", path: address.path + "/status", body: .object(object))
   }
 
-  /// Deletes the object and what it owns. It is no failure if the object is gone already.
+  /// Deletes the object and its dependents. Succeeds if the object does not exist.
   public static func delete(_ address: ObjectAddress) -> APIWrite {
     APIWrite(method: "DELETE", path: address.path, body: ["propagationPolicy": "Background"])
   }

@@ -1,9 +1,9 @@
 import Base
 public import JSON
 
-/// One piece of news about a collection that a client follows.
+/// An update to a watched collection.
 public enum CollectionChange: Equatable, Sendable {
-  /// These are all of its objects. This comes first, and again if a watch could not be resumed.
+  /// All objects of the collection. Sent first, and again if a watch cannot be resumed.
   case listed([JSONValue])
   /// The object is new, or has changed.
   case changed(JSONValue)
@@ -12,13 +12,13 @@ public enum CollectionChange: Equatable, Sendable {
   case interrupted(APIFailure)
 }
 
-/// A client's copy of a collection.
+/// A client-side cache of a collection.
 public struct CollectionCache: Sendable {
   private var byName: [String: JSONValue] = [:]
 
   public init() {}
 
-  /// The objects are ordered by namespace and name.
+  /// The objects, sorted by namespace and name.
   public var objects: [JSONValue] { byName.sorted { $0.key < $1.key }.map(\.value) }
 
   public mutating func apply(_ change: CollectionChange) {

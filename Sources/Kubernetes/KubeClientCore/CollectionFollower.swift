@@ -3,16 +3,16 @@ import JSON
 
 /// Lists a collection, and then watches it from the list's version, as client-go's reflector does.
 ///
-/// The shell requests `target`, hands in the parts of the answer, and then requests `target` again.
-/// It lists a second time only if the server no longer has the changes since the last version.
+/// The caller requests `target`, passes in the parts of the response, and then requests `target`
+/// again. It relists only if the server no longer has the changes since the last version.
 public struct CollectionFollower: Sendable {
-  /// This many requests in a row have failed.
+  /// The number of consecutive failed requests.
   public private(set) var failures = 0
   private let path: String
-  /// The watch goes on behind this version. Nil calls for a list.
+  /// The resource version from which the watch resumes, or nil if a list is needed.
   private var version: String?
   private var status = 0
-  /// This holds a list, a refusal, or the start of a watch's line.
+  /// The buffered body: a list, an error response, or a partial line of a watch.
   private var unread = ByteBuffer()
 
   /// The server ends a watch after this time, so that a dead connection is noticed.
@@ -23,7 +23,7 @@ public struct CollectionFollower: Sendable {
     self.path = path
   }
 
-  /// The next request is a GET of this path and query.
+  /// The path and query of the next GET request.
   public var target: String {
     guard let version else { return path }
     return path + (path.contains("?") ? "&" : "?") + "watch=true&allowWatchBookmarks=true"
@@ -32,13 +32,13 @@ public struct CollectionFollower: Sendable {
 
   private var isWatching: Bool { version != nil && status == 200 }
 
-  /// Takes the HTTP status of an answer.
+  /// Starts a response with the given HTTP status.
   public mutating func begin(status: Int) {
     self.status = status
     unread.removeAll()
   }
 
-  /// Takes a part of the body. If this fails, the shell hangs up and calls `fail`.
+  /// Handles a part of the body. If this throws, the caller closes the connection and calls `fail`.
   public mutating func receive(_ bytes: Bytes, into changes: inout [CollectionChange])
     throws(APIFailure)
   {
@@ -51,7 +51,7 @@ public struct CollectionFollower: Sendable {
     unread.write(rest)
   }
 
-  /// Takes the end of the answer. If this fails, the shell calls `fail`.
+  /// Handles the end of the response. If this throws, the caller calls `fail`.
   public mutating func end(into changes: inout [CollectionChange]) throws(APIFailure) {
     if !isWatching {
       let list = try JSONValue(response: unread.take(), status: status)
@@ -65,10 +65,10 @@ public struct CollectionFollower: Sendable {
     failures = 0
   }
 
-  /// Takes the failure of a request.
+  /// Records a failed request.
   public mutating func fail(_ failure: APIFailure, into changes: inout [CollectionChange]) {
     failures += 1
-    // The kind is gone, the version is compacted, or a restored store has not reached it.
+    // The kind was removed, the version was compacted, or a restored store has not reached it.
     if [404, 410, 504].contains(failure.status) { version = nil }
     if failure.status != 410 { changes.append(.interrupted(failure)) }
   }

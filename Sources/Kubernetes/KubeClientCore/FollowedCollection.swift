@@ -1,15 +1,15 @@
 public import JSON
 
-/// The objects of one kind that a controller follows.
+/// The objects of one kind that a controller watches.
 public struct FollowedCollection: Hashable, Sendable {
   public let apiVersion: String
   public let kind: String
   private let namespace: String?
   private let label: String?
-  /// Such a collection counts as empty while its kind is not defined, or may not be read.
+  /// Whether the collection is treated as empty while its kind is undefined or access is forbidden.
   public private(set) var isOptional = false
 
-  /// A namespace narrows the collection, and so does the key of a label that the objects must have.
+  /// The collection can be restricted to a namespace, and to objects that have a label key.
   public init(_ apiVersion: String, _ kind: String, namespace: String? = nil, label: String? = nil)
   {
     self.apiVersion = apiVersion
@@ -29,7 +29,7 @@ public struct FollowedCollection: Hashable, Sendable {
     address(of: "").collectionPath + (label.map { "?labelSelector=\($0)" } ?? "")
   }
 
-  /// The namespace is the collection's own unless one is given.
+  /// Returns the address of an object. The namespace defaults to that of the collection.
   public func address(of name: String, in namespace: String? = nil) -> ObjectAddress {
     ObjectAddress(apiVersion, kind, namespace: namespace ?? self.namespace, name: name)
   }

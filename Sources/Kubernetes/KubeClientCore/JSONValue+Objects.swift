@@ -1,7 +1,7 @@
 public import Base
 public import JSON
 
-/// Reads the fields that API objects of all kinds have. A text that is absent is empty.
+/// Accessors for the fields that all API objects have. A missing string is returned as empty.
 extension JSONValue {
   public var name: String { at("metadata", "name").string ?? "" }
   public var namespace: String { at("metadata", "namespace").string ?? "" }
@@ -9,7 +9,7 @@ extension JSONValue {
   public var generation: Int64 { at("metadata", "generation").int64 ?? 0 }
   public var isBeingDeleted: Bool { !at("metadata", "deletionTimestamp").isNull }
 
-  /// Tells whether the status was written for the present spec.
+  /// Whether the status reflects the current generation of the spec.
   public var isObserved: Bool { at("status", "observedGeneration").int64 ?? 0 >= generation }
 
   public var controllerUID: String? {
@@ -36,18 +36,18 @@ extension JSONValue {
   }
 }
 
-/// Reads and writes fields that may be absent, for which null stands.
+/// Accessors for optional fields. Null represents a missing value.
 extension JSONValue {
   /// Returns the value at a path of field names.
   public func at(_ path: String...) -> JSONValue { path.reduce(self) { $0[$1] ?? .null } }
 
-  /// The elements of an array. Any other value has none.
+  /// The elements of an array, or an empty array for any other value.
   public var elements: [JSONValue] { array ?? [] }
 
-  /// The time that a text spells by RFC 3339.
+  /// The string parsed as an RFC 3339 time.
   public var time: WallTime? { string.flatMap(WallTime.init(rfc3339:)) }
 
-  /// Applies a merge patch (RFC 7386), which leaves out what is null.
+  /// Applies a merge patch (RFC 7386), in which null removes a field.
   public func merging(_ patch: JSONValue) -> JSONValue { JSONMergePatch.apply(patch, to: self) }
 
   public static func integer(_ number: (some BinaryInteger)?) -> JSONValue {

@@ -2,8 +2,7 @@ public import Base
 public import JSON
 
 extension JSONValue {
-  /// Reads an API server's answer. Fails for a status other than 2xx, and for a body that is no
-  /// JSON.
+  /// Parses an API server response. Throws if the status is not 2xx or the body is not valid JSON.
   public init(response body: Bytes, status: Int) throws(APIFailure) {
     guard (200..<300).contains(status) else { throw APIFailure(status: status, body: body) }
     do {

@@ -2,27 +2,28 @@ public import Base
 public import HTTP
 import JSON
 
-/// One context of a kubeconfig: where the API server is, and who asks it.
+/// One context of a kubeconfig: the API server's address and the client's credentials.
 public struct KubeconfigContext: Equatable, Sendable {
   public let server: URL
-  /// The server's certificate must bear this name.
+  /// The name that the server's certificate must have.
   public let serverName: String
   public let namespace: String
-  /// Nil trusts the system's authorities.
+  /// The CA certificates, or nil to use the system's.
   public let authority: PEM?
   public let certificate: PEM?
   public let key: PEM?
   public let token: String?
 
-  /// A kubeconfig names a file, or holds its text.
+  /// PEM data in a kubeconfig, as a file path or as embedded text.
   public enum PEM: Equatable, Sendable {
     case file(String)
     case text(Bytes)
   }
 
-  /// Reads the context `name`, or else the current one. Relative paths begin at `directory`.
+  /// Parses the context `name`, or the current one. Relative paths are resolved against
+  /// `directory`.
   ///
-  /// Fails if an entry is missing, or asks for a way of connecting that only kubectl has.
+  /// Throws if an entry is missing or uses a connection method that only kubectl supports.
   public init(_ name: String?, in text: Bytes, directory: String) throws(APIFailure) {
     let config: JSONValue
     do {

@@ -1,7 +1,7 @@
 import Base
 public import JSON
 
-/// Names one object, and says where the API serves it.
+/// Identifies an object and its path in the API.
 public struct ObjectAddress: Hashable, Sendable, CustomStringConvertible {
   public let apiVersion: String
   public let kind: String
@@ -23,7 +23,7 @@ public struct ObjectAddress: Hashable, Sendable, CustomStringConvertible {
     self.init(apiVersion, kind, namespace: object["metadata"]?["namespace"]?.string, name: name)
   }
 
-  /// Returns an object of this kind and name that has these further fields.
+  /// Returns an object of this kind and name with the given additional fields.
   public func object(_ fields: JSONValue = [:]) -> JSONValue {
     var metadata = JSONObject()
     metadata["name"] = .string(name)
@@ -38,7 +38,7 @@ public struct ObjectAddress: Hashable, Sendable, CustomStringConvertible {
 
   public var path: String { "\(collectionPath)/\(name)" }
 
-  /// A list or a watch of this path has this object alone.
+  /// The path that lists or watches only this object.
   public var watchPath: String { "\(collectionPath)?fieldSelector=metadata.name%3D\(name)" }
 
   public var collectionPath: String {
@@ -46,22 +46,23 @@ public struct ObjectAddress: Hashable, Sendable, CustomStringConvertible {
     return "\(Self.root(of: apiVersion))\(scope)/\(plural)"
   }
 
-  /// Returns the path below which the API serves a version of a group.
+  /// Returns the path prefix under which the API serves a group version.
   public static func root(of apiVersion: String) -> String {
     (apiVersion.contains(byte: "/") ? "/apis/" : "/api/") + apiVersion
   }
 
-  /// Returns whether both name one object, though perhaps in different versions of its group.
+  /// Returns whether both addresses identify the same object, possibly in different API versions.
   public func isSameObject(as other: ObjectAddress) -> Bool {
     (group, kind, namespace, name) == (other.group, other.kind, other.namespace, other.name)
   }
 
-  /// Deleting a namespace or the definition of a kind also deletes the objects within it.
+  /// Whether deleting this object also deletes other objects, as for a Namespace or a
+  /// CustomResourceDefinition.
   public var holdsObjects: Bool { kind == "Namespace" || kind == "CustomResourceDefinition" }
 
   private var group: String { apiVersion.split(byte: "/").dropLast().joined() }
 
-  /// Custom kinds are expected to form their plurals as the built-in ones do.
+  /// The resource name. Custom kinds are assumed to form their plurals like built-in ones.
   public var plural: String {
     let singular = kind.lowercased()
     if singular == "endpoints" { return singular }

@@ -1,7 +1,8 @@
 public import Base
 public import JSON
 
-/// The member `services` of a desired pod, from which the node makes Service environment variables:
+/// The `services` member of a desired pod, from which the node creates the Service environment
+/// variables:
 ///
 ///     {"web": ["10.96.0.7", [80, "TCP", "http"]], "*": true}
 ///

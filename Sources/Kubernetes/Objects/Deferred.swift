@@ -1,6 +1,6 @@
 import Base
 
-/// A value that is made when somebody first asks for it, and then kept.
+/// A value that is computed on first access, and then cached.
 public final class Deferred<Value: Sendable>: Sendable {
   private enum State {
     case pending(@Sendable () -> Value)
@@ -9,7 +9,7 @@ public final class Deferred<Value: Sendable>: Sendable {
 
   private let state: Guarded<State>
 
-  /// `compute` runs at most once, and must not ask for this value.
+  /// `compute` runs at most once, and must not access this value.
   public init(_ compute: @escaping @Sendable () -> Value) {
     state = Guarded(.pending(compute))
   }

@@ -1,11 +1,11 @@
 import JSON
 
-/// One field that validation refuses (apimachinery field.Error).
+/// A validation error for one field (apimachinery field.Error).
 public struct FieldError: Hashable, Sendable {
-  /// `spec.template.spec.containers[0].name`
+  /// The field path, such as `spec.template.spec.containers[0].name`.
   public var path: String
   public var type: ErrorType
-  /// What the user wrote, as Kubernetes prints it; nil where the type prints none.
+  /// The invalid value, as Kubernetes prints it, or nil if the error type does not print one.
   public var value: String?
   public var detail: String
 
@@ -38,9 +38,9 @@ extension FieldError: CustomStringConvertible {
   /// `spec.replicas: Invalid value: -1: must be greater than or equal to 0`
   public var description: String { path.isEmpty ? message : "\(path): \(message)" }
 
-  /// The cause's message: without the path.
+  /// The error message without the path.
   public var message: String {
-    // Kubernetes tells both alike.
+    // Kubernetes prints both types the same way.
     var text = (type == .typeInvalid ? .invalid : type).rawValue
     if let value { text += ": \(value)" }
     return detail.isEmpty ? text : "\(text): \(detail)"

@@ -1,12 +1,12 @@
 public import JSON
 
-/// A whole number or a text (apimachinery intstr.IntOrString): a port or its name, a count or a
-/// percentage.
+/// An integer or a string (apimachinery intstr.IntOrString), such as a port number or name, or a
+/// count or percentage.
 public enum IntOrString: Hashable, Sendable {
   case int(Int32)
   case string(String)
 
-  /// Nil for anything but a text or a whole number of 32 bits.
+  /// Returns nil unless the value is a string or a 32-bit integer.
   public init?(json: JSONValue?) {
     switch json {
     case .string(let text): self = .string(text)
@@ -24,17 +24,17 @@ public enum IntOrString: Hashable, Sendable {
     }
   }
 
-  /// The number before the sign of `25%`; nil for a number and for any other text.
+  /// The number in a percentage such as `25%`, or nil for any other value.
   public var percent: Int64? {
     guard case .string(let text) = self, text.utf8.last == UInt8(ascii: "%") else { return nil }
     return Int64(text.dropLast())
   }
 
-  /// Which whole number stands for a part of one.
+  /// The direction in which a fractional result is rounded.
   public enum Rounding: Hashable, Sendable { case up, down }
 
-  /// The number itself, or the percentage of `total`; nil for a text that is no percentage and for
-  /// what does not fit (intstr.GetScaledValueFromIntOrPercent). Kubernetes rounds maxSurge up and
+  /// Returns the integer, or the percentage of `total` (intstr.GetScaledValueFromIntOrPercent).
+  /// Returns nil for any other string and on overflow. Kubernetes rounds maxSurge up and
   /// maxUnavailable down.
   public func scaled(of total: Int64, rounding: Rounding) -> Int64? {
     if case .int(let number) = self { return Int64(number) }

@@ -2,7 +2,8 @@ public import Base
 public import JSON
 
 extension JSONObject {
-  /// Changes a member that is an object in place; one of another type, or none, counts as empty.
+  /// Modifies an object member in place. A missing member, or one of another type, is treated as an
+  /// empty object.
   public mutating func edit<Result, Failure: Error>(
     _ name: String, _ body: (inout JSONObject) throws(Failure) -> Result
   ) throws(Failure) -> Result {
@@ -11,14 +12,14 @@ extension JSONObject {
     return try body(&nested)
   }
 
-  /// Moves a member out and leaves null in its place, so that changing it copies nothing.
+  /// Moves a member out and replaces it with null, so that modifying it needs no copy.
   @inline(never)
   private mutating func extractObject(_ name: String) -> JSONObject {
     defer { self[name] = .null }
     return self[name]?.object ?? JSONObject()
   }
 
-  /// The members without those of these names.
+  /// Returns the object without the named members.
   public func without(_ names: String...) -> JSONObject {
     var rest = self
     for name in names { rest[name] = nil }
@@ -40,7 +41,7 @@ extension JSONValue {
 }
 
 extension JSONValue {
-  /// All objects' members by name, as Go writes maps.
+  /// The value with the members of all objects sorted by name, as Go writes maps.
   public var sorted: JSONValue {
     switch self {
     case .null, .bool, .number, .string: self

@@ -1,9 +1,9 @@
 import Base
 
-/// A kind of API object and the collection that it is kept in.
+/// A kind of API object, and the collection in which it is stored.
 ///
-/// Keys, objects and requests all carry their kind, so it is one reference: to copy it is to count,
-/// and mostly to compare it is to compare references.
+/// Keys, objects and requests all carry their kind, so it is a single reference: a copy only
+/// updates a reference count, and most comparisons only compare references.
 public struct Kind: Sendable {
   private let storage: Storage
 
@@ -34,15 +34,15 @@ public struct Kind: Sendable {
     }
   }
 
-  /// Makes a kind that is built in.
+  /// Creates a built-in kind.
   public init(
     group: String, version: String, name: String, plural: String, isNamespaced: Bool
   ) {
     storage = Storage(group, version, name, plural, isNamespaced, isCustom: false)
   }
 
-  /// Makes a kind that a CustomResourceDefinition brings. A key of the store tells no version, name
-  /// or definition, so the kind of a key lacks them; `APITypes` knows them.
+  /// Creates a kind that a CustomResourceDefinition defines. A store key contains no version, name
+  /// or definition, so the kind of a key lacks them; `APITypes` has them.
   public init(
     customGroup group: String, version: String = "", name: String = "", plural: String,
     isNamespaced: Bool, definition: (any KindDefinition)? = nil
@@ -54,32 +54,34 @@ public struct Kind: Sendable {
   /// Empty for the core group.
   public var group: String { storage.group }
   public var version: String { storage.version }
-  /// As `kind:` spells it: `ReplicaSet`.
+  /// The value of `kind:`, such as `ReplicaSet`.
   public var name: String { storage.name }
-  /// As keys and paths spell it: `replicasets`.
+  /// The resource name in keys and paths, such as `replicasets`.
   public var plural: String { storage.plural }
   public var isNamespaced: Bool { storage.isNamespaced }
-  /// As `apiVersion:` spells it: `v1`, `apps/v1`.
+  /// The value of `apiVersion:`, such as `v1` or `apps/v1`.
   public var apiVersion: String { storage.apiVersion }
 
-  /// Tells whether a CustomResourceDefinition brings the kind.
+  /// Whether a CustomResourceDefinition defines the kind.
   public var isCustom: Bool { storage.isCustom }
 
-  /// A custom kind carries its type with it, so that no table has to be asked for it.
+  /// The definition of a custom kind. It is stored here to avoid a table lookup.
   public var definition: (any KindDefinition)? { storage.definition }
 
-  /// Its objects lie in this folder of `/registry/`: `pods`, or `cert-manager.io/issuers` for a
-  /// custom kind. Unlike a plural, no other group has it, so tables of kinds are keyed by it.
+  /// The directory of the kind's objects under `/registry/`: `pods`, or `cert-manager.io/issuers`
+  /// for a custom kind. Unlike the plural, it is unique across groups, so tables of kinds are keyed
+  /// by it.
   public var directory: String { storage.directory }
 
-  /// The same version of the same kind, as far as one look tells: both come from one table.
+  /// Returns whether both are the same instance, which is a fast check for the same version of the
+  /// same kind.
   public func isIdentical(to other: Kind) -> Bool { storage === other.storage }
 }
 
-/// Describes one version of a custom kind. The registry has the one type that conforms.
+/// Describes one version of a custom kind. The only conforming type is in the registry.
 public protocol KindDefinition: AnyObject, Sendable {}
 
-/// Two kinds are the same when they share a collection: versions are views of one object.
+/// Two kinds are equal if they share a collection, because versions are views of the same object.
 extension Kind: Hashable, Comparable {
   public static func == (left: Kind, right: Kind) -> Bool {
     left.storage === right.storage
@@ -93,7 +95,8 @@ extension Kind: Hashable, Comparable {
   }
 }
 
-/// The kinds that decisions name; each is a row of `schema/resources.txt` that is marked `stored`.
+/// The kinds that the code refers to by name. Each is a row of `schema/resources.txt` that is
+/// marked as kept.
 extension Kind {
   public static let namespace = stored("namespaces")
   public static let node = stored("nodes")
@@ -142,7 +145,7 @@ extension Kind {
   public static let volumeAttachment = stored("volumeattachments")
   public static let volumeAttributesClass = stored("volumeattributesclasses")
 
-  /// The kinds that Keelson keeps, in the order of their keys.
+  /// The built-in kinds that Keelson stores, in key order.
   public static let all: [Kind] = ResourceTable.kubernetes.resources.filter(\.isStored).map(\.kind)
     .sorted()
 

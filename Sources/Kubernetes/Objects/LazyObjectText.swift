@@ -1,8 +1,8 @@
 import Base
 import JSON
 
-/// An object's text that nobody has asked for yet, but for its ties. It is read at the first look,
-/// and then held as any other: a list of ten thousand pods costs most where all are read at once.
+/// An object's JSON text, of which only the index fields have been read. It is parsed on first
+/// access and then cached, because parsing a list of ten thousand pods at once is expensive.
 final class LazyObjectText: Sendable {
   let indexFields: ObjectIndexFields
   private let text: Bytes
@@ -11,8 +11,8 @@ final class LazyObjectText: Sendable {
   private let subtrees: Guarded<SharedSubtrees>
   private let parsed = Memo<ObjectContent>()
 
-  /// Returns nil if the text must be parsed at once: it has no outline, is too long for the parser,
-  /// or may have a different name than its key.
+  /// Returns nil if the text must be parsed immediately: it has no outline, is too long for the
+  /// parser, or may have a different name than its key.
   init?(
     _ text: Bytes, at key: StoreKey, retainsTree: Bool, sharing subtrees: Guarded<SharedSubtrees>
   ) {

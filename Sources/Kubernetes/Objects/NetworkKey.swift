@@ -17,7 +17,8 @@ public struct ServiceName: Hashable, Comparable, Sendable, CustomStringConvertib
   }
 }
 
-/// The key of a record. One reconciler writes these keys; every proxy and name server reads them.
+/// The key of a network record. One reconciler writes these keys; every proxy and DNS server reads
+/// them.
 public enum NetworkKey: Hashable, Sendable {
   /// `/network/services/<namespace>/<name>` holds a `ServiceRecord`.
   case service(ServiceName)
@@ -28,7 +29,7 @@ public enum NetworkKey: Hashable, Sendable {
 
   public static let prefix = Bytes("/network/")
 
-  /// Returns nil for a key that is no record's.
+  /// Returns nil if the key is not that of a network record.
   public init?(_ bytes: Bytes) {
     guard bytes.hasPrefix(Self.prefix) else { return nil }
     var start = Self.prefix.count

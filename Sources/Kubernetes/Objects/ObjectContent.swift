@@ -1,9 +1,10 @@
 import Base
 import JSON
 
-/// The parsed JSON of a stored object, with the facts that reconcilers and requests need often.
+/// The parsed JSON of a stored object, with the decoded fields that reconcilers and requests often
+/// need.
 final class ObjectContent: Sendable {
-  /// Nil where the text alone is held.
+  /// The parsed JSON, or nil if only the text is retained.
   let tree: JSONObject?
   let meta: ObjectMeta
   let pod: PodSummary?

@@ -1,17 +1,17 @@
 import Base
 import JSON
 
-/// An object's own uid, its owners, and the node of a Pod: what `ClusterView` has indexes for.
+/// The fields by which `ClusterView` indexes an object: its UID, its owners and a Pod's node.
 public struct ObjectIndexFields: Equatable, Sendable {
   public let uid: String
   public let owners: [OwnerReference]
-  /// The node that a Pod is bound to; empty for none, and for other kinds.
+  /// The node that a Pod is bound to. Empty for an unbound Pod and for other kinds.
   public let node: String
-  /// The uid of the Job that has still to look after this Pod: the Pod has not ended, or the Job
-  /// has not let it go yet. It is nil for all other objects.
+  /// The UID of the Job that still tracks this Pod, because the Pod has not terminated or still has
+  /// the Job's finalizer. Nil for all other objects.
   public private(set) var trackingJob: String?
 
-  /// Keeps a Job's pod until the Job has counted it.
+  /// The finalizer that retains a Job's pod until the Job has counted it.
   public static let jobFinalizer = "batch.kubernetes.io/job-tracking"
 
   public var isControlled: Bool { owners.contains(where: \.isController) }
@@ -36,7 +36,8 @@ public struct ObjectIndexFields: Equatable, Sendable {
   private static let status = Bytes("status")
   private static let phase = Bytes("phase")
 
-  /// Reads the few fields from the text, without parsing the rest. Gives the same as parsing all.
+  /// Reads the fields from the JSON text without parsing the rest. The result is the same as with a
+  /// full parse.
   init(_ text: JSONOutline, isPod: Bool) {
     uid = Self.value(text[Self.metadata, Self.uid])?.string ?? ""
     owners =

@@ -1,26 +1,26 @@
 public import Base
 public import JSON
 
-/// What every API object says of itself (meta/v1 ObjectMeta), the part that decisions need.
+/// The fields of an API object's metadata (meta/v1 ObjectMeta) that reconcilers use.
 ///
-/// Like the facts of pods and nodes it is an immutable object: plans look at thousands of these,
-/// and a struct would be copied field by field for each look.
+/// Like `PodSummary` and `NodeSummary`, it is an immutable class. Plans read thousands of these,
+/// and a struct would be copied field by field on each access.
 public final class ObjectMeta: Sendable {
   public let name: String
   public let namespace: String
   public let uid: String
-  /// Counts the changes of what is wanted; 0 where the object does not say.
+  /// The number of changes to the desired state, or 0 if it is not set.
   public let generation: Int64
   public let labels: [String: String]
   public let annotations: [String: String]
   public let owners: [OwnerReference]
   public let finalizers: [String]
   public let creationTime: WallTime?
-  /// Set: the object is being deleted.
+  /// The deletion timestamp. Set if the object is being deleted.
   public let deletionTime: WallTime?
   public let deletionGraceSeconds: Int64?
 
-  /// Reads `metadata`; a field of another type than its own counts as absent.
+  /// Reads `metadata`. A field of the wrong type is treated as missing.
   public init(of object: JSONObject) {
     let meta = AnyKind.Object(object).metadata
     name = meta.name
@@ -38,7 +38,7 @@ public final class ObjectMeta: Sendable {
 
   public var isBeingDeleted: Bool { deletionTime != nil }
 
-  /// The one owner that manages the object; nil for an object that nobody controls.
+  /// The controller owner reference, or nil if the object has no controller.
   public var controller: OwnerReference? { owners.first(where: \.isController) }
 
   public func isControlled(by uid: String) -> Bool {
@@ -53,7 +53,7 @@ public struct OwnerReference: Equatable, Sendable {
   public var name: String
   public var uid: String
   public var isController: Bool
-  /// The owner, when deleted in the foreground, waits for this object.
+  /// Whether foreground deletion of the owner waits for this object.
   public var blocksOwnerDeletion: Bool
 
   public init(

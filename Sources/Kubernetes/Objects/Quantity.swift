@@ -1,14 +1,14 @@
 public import JSON
 
 /// An amount of a resource (apimachinery resource.Quantity): a number and a decimal (`n u m k M G T
-/// P E`), binary (`Ki Mi Gi Ti Pi Ei`) or exponent (`e3`) suffix. Exact to a thousand millionth;
-/// what is finer rounds away from zero, as Kubernetes does.
+/// P E`), binary (`Ki Mi Gi Ti Pi Ei`) or exponent (`e3`) suffix. It is exact to one billionth;
+/// finer values round away from zero, as in Kubernetes.
 public struct Quantity: Sendable {
-  /// The value in thousand millionths.
+  /// The value in billionths.
   private let nanos: Int128
   public let format: Format
 
-  /// What the suffix is taken from when the quantity is printed.
+  /// The suffix style with which a quantity is printed.
   public enum Format: Hashable, Sendable {
     case decimalSI
     case binarySI
@@ -37,8 +37,8 @@ public struct Quantity: Sendable {
     self.init(nanos: Int128(nano), format: .decimalSI)
   }
 
-  /// Nil where the text is no quantity or beyond 10^29. A binary one above 2^63 - 1 counts as that,
-  /// as in Kubernetes.
+  /// Returns nil if the text is invalid or the value exceeds 10^29. A binary value is capped at
+  /// 2^63 - 1, as in Kubernetes.
   public init?(_ text: String) {
     guard let parts = QuantityText(text) else { return nil }
     guard let magnitude = parts.nanos else { return nil }
@@ -48,7 +48,7 @@ public struct Quantity: Sendable {
       format: parts.format == .binarySI && isTiny ? .decimalSI : parts.format)
   }
 
-  /// A text or a number, as the API takes either; nil for anything else.
+  /// Accepts a string or a number, as the API does. Returns nil for other values.
   public init?(json: JSONValue?) {
     switch json {
     case .string(let text): self.init(text)
@@ -57,22 +57,22 @@ public struct Quantity: Sendable {
     }
   }
 
-  /// Whole units, rounded away from zero; the nearest Int64 where it does not fit.
+  /// The value in units, rounded away from zero and clamped to Int64.
   public var value: Int64 { rounded(by: Self.nanosPerUnit) }
 
-  /// Thousandths, rounded away from zero; the nearest Int64 where it does not fit.
+  /// The value in thousandths, rounded away from zero and clamped to Int64.
   public var milliValue: Int64 { rounded(by: Self.nanosPerMilli) }
 
-  /// Thousand millionths; the nearest Int64 where it does not fit.
+  /// The value in billionths, clamped to Int64.
   public var nanoValue: Int64 { Int64(clamping: nanos) }
 
   public var isZero: Bool { nanos == 0 }
   public var isNegative: Bool { nanos < 0 }
 
-  /// No part of a unit is left over.
+  /// Whether the value has no fractional part.
   public var isInteger: Bool { nanos % Self.nanosPerUnit == 0 }
 
-  /// Parts of a thousandth rounded away from zero, as Kubernetes stores what pods ask for.
+  /// The value rounded away from zero to thousandths, as Kubernetes stores pod requests.
   public var roundedToMilli: Quantity {
     guard nanos % Self.nanosPerMilli != 0 else { return self }
     let milli = nanos / Self.nanosPerMilli + nanos.signum()
@@ -80,14 +80,14 @@ public struct Quantity: Sendable {
     return overflow ? self : Quantity(nanos: rounded, format: format)
   }
 
-  /// Nil where the sum does not fit. Printed in the format of the left one, unless that is zero.
+  /// Returns the sum, or nil on overflow. It has the format of this quantity, unless this is zero.
   public func adding(_ other: Quantity) -> Quantity? {
     let (sum, overflow) = nanos.addingReportingOverflow(other.nanos)
     guard !overflow else { return nil }
     return Quantity(nanos: sum, format: isZero ? other.format : format)
   }
 
-  /// Nil where the difference does not fit.
+  /// Returns the difference, or nil on overflow.
   public func subtracting(_ other: Quantity) -> Quantity? {
     let (difference, overflow) = nanos.subtractingReportingOverflow(other.nanos)
     guard !overflow else { return nil }
@@ -100,7 +100,7 @@ public struct Quantity: Sendable {
   }
 }
 
-/// By value: `1024Mi` is `1Gi`.
+/// Quantities are compared by value: `1024Mi` equals `1Gi`.
 extension Quantity: Hashable, Comparable {
   public static func == (left: Quantity, right: Quantity) -> Bool { left.nanos == right.nanos }
   public static func < (left: Quantity, right: Quantity) -> Bool { left.nanos < right.nanos }
@@ -108,7 +108,7 @@ extension Quantity: Hashable, Comparable {
 }
 
 extension Quantity {
-  /// The amount in thousand millionths, as digits: the same for equal quantities.
+  /// The value in billionths as decimal digits, which is the same for equal quantities.
   var plainText: String { String(nanos) }
 }
 
@@ -160,10 +160,10 @@ private struct QuantityText {
   var mantissa: Int128 = 0
   var fractionDigits = 0
   var format = Quantity.Format.decimalSI
-  /// Of ten, or of 1024 in a binary one.
+  /// The power of ten, or of 1024 for a binary quantity.
   var exponent = 0
 
-  /// Beyond these no value fits, or all of them round to the smallest.
+  /// Beyond this range, every value either overflows or rounds to the smallest value.
   private static let exponents = -100...100
 
   init?(_ text: String) {
@@ -223,7 +223,7 @@ private struct QuantityText {
     return true
   }
 
-  /// The magnitude in thousand millionths, rounded up; nil where it does not fit.
+  /// The magnitude in billionths, rounded up, or nil on overflow.
   var nanos: Int128? {
     guard mantissa != 0 else { return 0 }
     var value = mantissa

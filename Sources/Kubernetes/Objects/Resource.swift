@@ -1,25 +1,24 @@
 import Base
 
-/// One collection that the API serves, and how users name it. An object, as every request is handed
-/// one.
+/// A resource that the API serves, with its names. It is a class because every request carries one.
 public final class Resource: Sendable {
   public let kind: Kind
-  /// Keelson stores this kind.
+  /// Whether Keelson stores this kind.
   public let isStored: Bool
   public let singular: String
-  /// `deploy`
+  /// The short names, such as `deploy`.
   public let shortNames: [String]
-  /// `all`
+  /// The categories, such as `all`.
   public let categories: [String]
   public let verbs: [String]
-  /// As discovery tells it; empty for a resource that is not stored.
+  /// The hash that discovery reports. It is empty for a resource that is not stored.
   public let storageVersionHash: String
   public let subresources: [Subresource]
 
   public struct Subresource: Hashable, Sendable {
-    /// `status`
+    /// The subresource name, such as `status`.
     public let name: String
-    /// `autoscaling/v1/Scale`
+    /// The kind, such as `autoscaling/v1/Scale`.
     public let kind: String
     public let verbs: [String]
 
@@ -30,7 +29,7 @@ public final class Resource: Sendable {
     }
   }
 
-  /// The names that users may say for a custom resource, beside its plural.
+  /// The names of a custom resource other than its plural.
   public struct Aliases: Equatable, Sendable {
     public var singular = ""
     public var shortNames: [String] = []
@@ -39,7 +38,7 @@ public final class Resource: Sendable {
     public init() {}
   }
 
-  /// Makes one version of a custom resource. Such a resource takes every verb.
+  /// Creates one version of a custom resource, which supports every verb.
   public init(
     custom kind: Kind, _ aliases: Aliases, storageVersionHash: String, subresources: [Subresource]
   ) {
@@ -78,7 +77,8 @@ public final class Resource: Sendable {
 
 /// Every resource of an API.
 public struct ResourceTable: Sendable {
-  /// As `schema/resources.txt` lists them: core first, then group by group.
+  /// The resources in the order of `schema/resources.txt`: the core group first, then the other
+  /// groups.
   public let resources: [Resource]
   private let byPlural: [String: [Resource]]
 
@@ -94,10 +94,9 @@ public struct ResourceTable: Sendable {
 
       """.utf8))
 
-  /// The resource that a user means by `deployments`, `deployment`, `deploy`, `Deployment`, or one
-  /// of these with a group or a version and a group behind it: `deploy.apps`,
-  /// `deployments.v1.apps`. Upper and lower case are the same, a group may be cut short
-  /// (RESTMapper, shortcut expansion).
+  /// Returns the resource for a name such as `deployments`, `deployment`, `deploy` or `Deployment`,
+  /// optionally followed by a group or a version and a group: `deploy.apps`, `deployments.v1.apps`.
+  /// Matching ignores case, and the group may be a prefix (RESTMapper, shortcut expansion).
   public func resource(named text: String) -> Resource? {
     let parts = text.lowercased().split(byte: ".", omittingEmptySubsequences: false)
     guard let name = parts.first, !name.isEmpty else { return nil }
@@ -113,21 +112,21 @@ public struct ResourceTable: Sendable {
     return group.isEmpty ? nil : named.first { $0.kind.group.hasPrefix(group) }
   }
 
-  /// As a manifest spells them: `apps/v1` and `Deployment`.
+  /// Returns the resource for a manifest's fields, such as `apps/v1` and `Deployment`.
   public func resource(apiVersion: String, kind: String) -> Resource? {
     resources.first { $0.kind.name == kind && $0.kind.apiVersion == apiVersion }
   }
 }
 
 extension Resource {
-  /// `name` in lower case.
+  /// `name` must be lowercase.
   fileprivate func isNamed(_ name: String) -> Bool {
     kind.plural == name || singular == name || shortNames.contains(name)
       || kind.name.lowercased() == name
   }
 }
 
-// MARK: - Reading
+// MARK: - Parsing
 
 extension ResourceTable {
   fileprivate init(reading text: ArraySlice<UInt8>) {
@@ -150,7 +149,7 @@ extension ResourceTable {
     self.init(resources)
   }
 
-  /// Of resources with the same name, users mean the first.
+  /// If several resources have the same name, the first one takes precedence.
   public init(_ resources: [Resource]) {
     self.resources = resources
     byPlural = Dictionary(grouping: resources) { $0.kind.plural }
@@ -158,7 +157,7 @@ extension ResourceTable {
 }
 
 extension Resource {
-  /// The version that objects of the collection are kept in; nil where Keelson keeps none.
+  /// The storage version of the resource's kind, or nil if Keelson does not store it.
   public var storedKind: Kind? {
     if isStored { return kind }
     guard let stored = Kind.stored(plural: kind.plural), stored == kind else { return nil }
@@ -167,7 +166,7 @@ extension Resource {
 }
 
 extension ResourceTable {
-  /// What is served under `/apis/<group>/<version>/<plural>`.
+  /// Returns the resource that is served under `/apis/<group>/<version>/<plural>`.
   public func resource(group: String, version: String, plural: String) -> Resource? {
     byPlural[plural]?.first { $0.kind.group == group && $0.kind.version == version }
   }

@@ -1,9 +1,9 @@
 import Base
 
-/// Amounts of the resources that pods ask for and nodes have. Sums that do not fit stop at the
-/// largest number: such a pod fits nowhere.
+/// Amounts of the resources that pods request and nodes provide. Sums saturate on overflow, so such
+/// a pod fits on no node.
 public struct ResourceAmounts: Hashable, Sendable {
-  /// Thousandths of a processor.
+  /// The CPU amount, in millicores.
   public var cpuMilli: Int64 = 0
   public var memoryBytes: Int64 = 0
   public var ephemeralStorageBytes: Int64 = 0
@@ -42,12 +42,12 @@ public struct ResourceAmounts: Hashable, Sendable {
     }
   }
 
-  /// The larger one of each.
+  /// Sets each amount to the maximum of both values.
   public mutating func formMaximum(with other: ResourceAmounts) {
     combine(with: other) { max($0, $1) }
   }
 
-  /// These amounts without the `others` that `other` lacks.
+  /// Returns these amounts without the `others` that are missing from `other`.
   func restricted(to other: ResourceAmounts) -> ResourceAmounts {
     var result = self
     result.byName = [:]
@@ -55,7 +55,7 @@ public struct ResourceAmounts: Hashable, Sendable {
     return result
   }
 
-  /// The amount of one of `others`; 0 for a resource that is not there.
+  /// Returns the amount of one of `others`, or 0 if it is missing.
   public func amount(of name: String) -> Int64 {
     byName[name] ?? 0
   }

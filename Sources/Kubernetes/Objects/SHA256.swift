@@ -14,7 +14,7 @@ public enum SHA256 {
   /// The constants are the first 32 bits of the fractions of the primes' roots (§4.2.2, §5.3.3).
   private static let initialHash = primes.prefix(8).map { fraction(Double($0).squareRoot()) }
   private static let constants = primes.map { prime in
-    // Newton's method has found each cube root long before the last round.
+    // Newton's method converges on each cube root long before the last iteration.
     fraction((0..<40).reduce(2.0) { root, _ in (2 * root + Double(prime) / (root * root)) / 3 })
   }
 

@@ -1,6 +1,6 @@
 public import Base
 
-/// The name of one API object.
+/// The kind, namespace and name of an API object.
 public struct ObjectKey: Hashable, Sendable {
   public let kind: Kind
   /// Empty for kinds without namespaces.
@@ -8,7 +8,7 @@ public struct ObjectKey: Hashable, Sendable {
   public let name: String
 
   /// Accepts any strings. An invalid key, such as that of a pod without a namespace, matches no
-  /// object, and the registry refuses to write it.
+  /// object, and the registry rejects writes to it.
   public init(_ kind: Kind, namespace: String = "", name: String) {
     self.kind = kind
     self.namespace = namespace
@@ -24,8 +24,8 @@ extension ObjectKey {
   }
 }
 
-/// A key of the store that the control plane knows, by what it means. The manual has the table of
-/// who writes and who reads which.
+/// A parsed store key that the control plane uses. The manual lists the writers and readers of each
+/// key.
 public enum StoreKey: Hashable, Sendable {
   /// `/registry/[<group>/]<plural>/[<namespace>/]<name>`; only custom kinds have the group.
   case object(ObjectKey)
@@ -47,15 +47,16 @@ public enum StoreKey: Hashable, Sendable {
   case heartbeat(String)
   /// `/election/<component>/<lease>`, the lease in 16 hexadecimal digits
   case candidate(component: String, lease: Int64)
-  /// `/allocations/<pool>/<name>`: taken by the Service that its value names.
+  /// `/allocations/<pool>/<name>`: allocated to the Service in its value.
   case allocation(AllocationPool, name: String)
   /// `/network/services/...`, `/network/endpoints/...` or `/network/nodes/...`
   case record(NetworkKey)
   /// `/network/drains/<uid>`: the deleted pod waits until the proxies have dropped it.
   case drain(uid: String)
-  /// `/network/policy/...`: what nodes must know to enforce network policies.
+  /// `/network/policy/...`: the records that nodes need to enforce network policies.
   case policy(PolicyKey)
-  /// `/network/balancers/<address>`: whose the address is, and which nodes announce it.
+  /// `/network/balancers/<address>`: the Service that owns the address, and the nodes that announce
+  /// it.
   case balancer(String)
   /// `/nodes/<node>/actual/balancer`
   case actualBalancer(String)
@@ -65,11 +66,11 @@ public enum StoreKey: Hashable, Sendable {
   case actualIngress(String)
 }
 
-/// What only one object may hold at a time.
+/// A pool of values, each of which only one object may hold at a time.
 public enum AllocationPool: String, Hashable, Sendable {
-  /// Addresses of Services.
+  /// The cluster IPs of Services.
   case clusterAddress = "clusterip"
-  /// Ports of Services on every node.
+  /// The node ports of Services.
   case nodePort = "nodeport"
   /// A cloud's load balancers, by the uids of their Services.
   case cloudBalancer = "balancer"
@@ -103,7 +104,7 @@ extension StoreKey {
     }
   }
 
-  /// Nil for a key that the control plane does not know.
+  /// Returns nil for a key that the control plane does not use.
   public init?(_ bytes: Bytes) {
     let array = bytes.array
     var parts: [String] = []
@@ -194,22 +195,21 @@ extension Bytes {
 
 /// Keys that are listed and watched together.
 public enum Collection: Hashable, Sendable {
-  /// `/registry/`: the objects of every kind, for who serves them all
+  /// `/registry/`: the objects of every kind, for a component that serves them all
   case registry
   /// `/registry/<plural>/`
   case objects(Kind)
   /// `/registry/<group>/`: the objects of all custom kinds of one group
   case group(String)
-  /// A reconciler that names this reads every `group` that is defined, also those that come while
-  /// it runs.
+  /// Every defined `group`, including those that are defined while the reconciler runs.
   case customObjects
-  /// `/nodes/`: what nodes are to do and what they report
+  /// `/nodes/`: the desired and actual state of nodes
   case nodes
   /// `/election/`
   case candidates
   /// `/allocations/`
   case allocations
-  /// `/network/`: the keys that every proxy and name server follows
+  /// `/network/`: the keys that every proxy and DNS server watches
   case network
 }
 
@@ -234,7 +234,7 @@ extension Collection: Comparable {
 }
 
 extension StoreKey {
-  /// The collection that the key lies in.
+  /// The collection that contains the key.
   public var collection: Collection {
     switch self {
     case .object(let key): key.kind.collection
@@ -249,6 +249,6 @@ extension StoreKey {
 }
 
 extension Kind {
-  /// Its objects are listed and watched with this collection.
+  /// The collection in which the kind's objects are listed and watched.
   public var collection: Collection { isCustom ? .group(group) : .objects(self) }
 }

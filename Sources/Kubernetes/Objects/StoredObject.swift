@@ -1,18 +1,18 @@
 public import Base
 public import JSON
 
-/// One key and its value as an informer holds it: immutable, shared by all readers.
+/// A key and its value in an informer's cache. It is immutable and shared by all readers.
 public final class StoredObject: Sendable {
   public let key: StoreKey
   /// `key.bytes`, which indexes compare often.
   public let keyBytes: Bytes
   public let createRevision: Int64
-  /// What a write that relies on this state compares.
+  /// The revision of the last change. A write that depends on this state compares it.
   public let modRevision: Int64
-  /// The lease that the key ends with; 0 for none.
+  /// The ID of the key's lease, or 0 if it has none.
   public let lease: Int64
-  /// The text that `json` was read from, for who hands it on; nil if nobody does.
-  /// A record under `/network/` is not JSON, and has these bytes alone.
+  /// The raw value that `json` was parsed from, or nil if no consumer needs it. A record under
+  /// `/network/` is not JSON, and has only these bytes.
   public let value: Bytes?
   private let state: State
 
@@ -21,8 +21,9 @@ public final class StoredObject: Sendable {
     case unparsed(LazyObjectText)
   }
 
-  /// `keepsTree`: false only where `value` is the text that `json` was read from. The object then
-  /// holds that text alone, a fourth of the memory, and each look at `json` reads it again.
+  /// `keepsTree` may be false only if `value` is the text that `json` was parsed from. The object
+  /// then retains only that text, which takes a quarter of the memory, and each access to `json`
+  /// parses it again.
   public init(
     key: StoreKey, json: JSONObject, createRevision: Int64, modRevision: Int64, lease: Int64 = 0,
     value: Bytes? = nil, retainsTree: Bool = true
@@ -36,8 +37,8 @@ public final class StoredObject: Sendable {
     state = .parsed(ObjectContent(json, at: key, keepsTree: retainsTree))
   }
 
-  /// An object whose text is read when somebody first asks for more than its ties; nil if the
-  /// text is to be read at once, since it may be none of an object's.
+  /// Creates an object that is parsed on first access to anything other than `indexFields`. Returns
+  /// nil if the text must be parsed immediately, because it may not be a valid object.
   public init?(
     key: StoreKey, unparsed value: Bytes, createRevision: Int64, modRevision: Int64, lease: Int64,
     retainsTree: Bool, sharing subtrees: Guarded<SharedSubtrees>
@@ -62,12 +63,12 @@ public final class StoredObject: Sendable {
   }
 
   public var meta: ObjectMeta { content.meta }
-  /// For a Pod, and for what a node reports of one.
+  /// The decoded fields of a Pod, or of a node's report on one.
   public var pod: PodSummary? { content.pod }
-  /// For a Node, and for what a node reports of itself.
+  /// The decoded fields of a Node, or of a node's report on itself.
   public var node: NodeSummary? { content.node }
 
-  /// The object's uid, owners and node. Unlike `meta`, this never parses the whole text.
+  /// The object's UID, owners and node. Unlike `meta`, this never parses the entire text.
   public var indexFields: ObjectIndexFields {
     switch state {
     case .parsed(let content): ObjectIndexFields(content.meta, pod: content.pod)
@@ -75,8 +76,8 @@ public final class StoredObject: Sendable {
     }
   }
 
-  /// Empty for keys whose value says nothing, such as a heartbeat. Costs the reading of a text
-  /// where the object holds nothing else: who looks more than once keeps it.
+  /// The value as JSON. It is empty for keys without a meaningful value, such as a heartbeat. If
+  /// only the text is retained, each access parses it, so store the result to use it repeatedly.
   public var json: JSONObject {
     if let tree = content.tree { return tree }
     guard let value else { preconditionFailure("neither tree nor text") }
@@ -84,7 +85,7 @@ public final class StoredObject: Sendable {
     preconditionFailure("an object's text was read before")
   }
 
-  /// The object's name; nil for a key that is no API object's.
+  /// The object's key, or nil if the key is not that of an API object.
   public var objectKey: ObjectKey? {
     if case .object(let key) = key { key } else { nil }
   }

@@ -1,7 +1,8 @@
 public import Base
 import JSON
 
-/// A pod's file has two lines of JSON: the summary, which is all that a list reads, and the whole.
+/// A pod's file has two lines of JSON: the summary, which is all that a list reads, and the full
+/// record.
 extension DeletedPod {
   private static let format: JSONValue = "keelson.gone-pod/1"
 
@@ -10,13 +11,13 @@ extension DeletedPod {
     return Bytes(lines.map { $0.text() + "\n" }.joined())
   }
 
-  /// Reads the first line. Returns nil where it is incomplete, damaged or of another format.
+  /// Reads the first line. Returns nil if it is incomplete, corrupt or of another format.
   public init?(summaryIn file: Bytes) {
     guard let end = file.firstOffset(where: { $0 == UInt8(ascii: "\n") }) else { return nil }
     self.init(line: file.prefix(end))
   }
 
-  /// Reads the second line. Returns nil where it is incomplete, damaged or of another format.
+  /// Reads the second line. Returns nil if it is incomplete, corrupt or of another format.
   public init?(fullRecordIn file: Bytes) {
     guard let end = file.firstOffset(where: { $0 == UInt8(ascii: "\n") }) else { return nil }
     self.init(line: file.dropFirst(end + 1))

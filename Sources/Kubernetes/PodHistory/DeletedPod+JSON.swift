@@ -2,7 +2,8 @@ import Base
 public import JSON
 import Objects
 
-/// A pod has one form in the node's files, on the agent's port and in the API.
+/// The JSON form of a pod, which is the same in the node's files, on the agent's port and in the
+/// API.
 extension DeletedPod {
   public var json: JSONValue {
     var labelObject = JSONObject()
@@ -16,7 +17,7 @@ extension DeletedPod {
     ]
   }
 
-  /// Returns nil without a uid or a time. Other parts that cannot be read are left out.
+  /// Returns nil if the UID or the time is missing. Other invalid parts are skipped.
   public init?(_ json: JSONValue) {
     guard let uid = json["uid"]?.string, let deletedAt = json[time: "goneAt"] else { return nil }
     self.init(

@@ -1,32 +1,33 @@
 public import Base
 public import Objects
 
-/// Holds what a node keeps of a pod after the pod has left it.
+/// The record that a node retains of a deleted pod. The API serves it as the resource `gonepods`.
 public struct DeletedPod: Equatable, Sendable {
   public var namespace: String
   public var name: String
   public var uid: String
-  /// Tells the pod's namespace from a later one of that name. It is empty where it is not known.
+  /// The UID that distinguishes the pod's namespace from a later one with the same name. Empty if
+  /// unknown.
   public var namespaceUID = ""
   public var node = ""
   public var labels: [String: String] = [:]
-  /// Names the pod's controller, as in `ReplicaSet/web-5d9c`. It is empty for a pod without one.
+  /// The pod's controller, such as `ReplicaSet/web-5d9c`. Empty if it has none.
   public var owner = ""
   public var deletedAt: WallTime
-  /// Says in a word why the cluster ended the pod, such as `Evicted`. It is empty if it did not.
+  /// The reason that the cluster terminated the pod, such as `Evicted`. Empty if it did not.
   public var reason = ""
   public var message = ""
-  /// Init containers come first.
+  /// The containers, init containers first.
   public var containers: [Container] = []
-  /// The oldest comes first.
+  /// The events, oldest first.
   public var events: [Event] = []
 
   public struct Container: Equatable, Sendable {
     public var name: String
     public var image: String
-    /// This is the highest use in any attempt, or nil where none was measured.
+    /// The peak usage across all attempts, or nil if none was measured.
     public var peak: Usage?
-    /// These are the last two at most, the older one first.
+    /// At most the last two attempts, oldest first.
     public var attempts: [Attempt] = []
 
     public init(name: String, image: String) {
@@ -35,16 +36,16 @@ public struct DeletedPod: Equatable, Sendable {
     }
   }
 
-  /// Describes one run of a container.
+  /// One run of a container.
   public struct Attempt: Hashable, Sendable {
-    /// Attempts count from 1.
+    /// The attempt number, starting at 1.
     public var number: Int64
     public var exitCode: Int64
     public var reason: String
     public var message = ""
     public var startedAt: WallTime
     public var finishedAt: WallTime
-    /// Holds the last lines of both output streams.
+    /// The last lines of both output streams.
     public var log = ""
 
     public init(
@@ -58,7 +59,7 @@ public struct DeletedPod: Equatable, Sendable {
     }
   }
 
-  /// Stands for all occurrences of one event.
+  /// An event, aggregated over all its occurrences.
   public struct Event: Hashable, Sendable {
     public var isWarning: Bool
     public var reason: String
@@ -83,7 +84,7 @@ public struct DeletedPod: Equatable, Sendable {
     self.deletedAt = deletedAt
   }
 
-  /// This is the pod as lists show it: without logs, termination messages and events.
+  /// The pod as lists show it: without logs, termination messages and events.
   public var summary: DeletedPod {
     var summary = self
     summary.events = []
@@ -96,10 +97,10 @@ public struct DeletedPod: Equatable, Sendable {
     return summary
   }
 
-  /// Names the Deployment or CronJob behind the pod's controller, or else the controller itself.
+  /// The Deployment or CronJob that owns the pod's controller, or otherwise the controller itself.
   ///
-  /// These objects may be gone too, so the name is derived: a Deployment names a ReplicaSet by the
-  /// hash of its template, and a CronJob names a Job by the minutes since 1970.
+  /// These objects may also be deleted, so the name is derived: a Deployment names a ReplicaSet by
+  /// the hash of its template, and a CronJob names a Job by the minutes since 1970.
   public var workload: String {
     guard let slash = owner.firstIndex(of: "/"), let dash = owner.lastIndex(of: "-"), slash < dash
     else { return owner }
@@ -117,7 +118,8 @@ public struct DeletedPod: Equatable, Sendable {
     events = (new + events).sorted { $0.lastSeen < $1.lastSeen }
   }
 
-  /// A date such as 20260131 in a Job's name, read as minutes, lies many years back.
+  /// Distinguishes a CronJob's suffix from a date such as 20260131, which as minutes is many years
+  /// in the past.
   private func isRecent(minute: Int64) -> Bool {
     let (last, year) = (deletedAt.milliseconds / 60_000, Int64(366 * 24 * 60))
     return (last - year...last + year).contains(minute)

@@ -1,7 +1,7 @@
 public import Base
 
-/// Names a gone pod's file as `<milliseconds>_<namespace>_<uid>`, so that a listing of the folder
-/// is enough to order the pods, to select a namespace and to find those that have expired.
+/// The file name of a deleted pod, `<milliseconds>_<namespace>_<uid>`. A directory listing is
+/// therefore enough to sort the pods, select a namespace and find expired ones.
 public struct DeletedPodFileName: Hashable, Comparable, Sendable {
   public let text: String
   public let namespace: String
@@ -9,7 +9,7 @@ public struct DeletedPodFileName: Hashable, Comparable, Sendable {
 
   private static let lifetime = Duration.seconds(24 * 60 * 60)
 
-  /// Returns nil for a pod whose namespace or uid cannot stand in a file's name.
+  /// Returns nil if the pod's namespace or UID is not valid in a file name.
   public init?(of pod: DeletedPod) {
     self.init("\(pod.deletedAt.milliseconds)_\(pod.namespace)_\(pod.uid)")
   }

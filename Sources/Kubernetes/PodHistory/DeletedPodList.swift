@@ -1,19 +1,19 @@
 public import Base
 public import JSON
 
-/// Answers a `DeletedPodQuery`, for one node or for the cluster.
+/// The response to a `DeletedPodQuery`, for one node or for the cluster.
 public struct DeletedPodList: Equatable, Sendable {
-  /// The pod that went last comes first.
+  /// The pods, most recently deleted first.
   public var pods: [DeletedPod] = []
-  /// More pods match than the query's limit allows.
+  /// Whether more pods match than the query's limit allows.
   public var isTruncated = false
-  /// These nodes could not be asked, so their pods are missing.
+  /// The nodes that did not respond, and whose pods are therefore missing.
   public var unreachableNodes: [String] = []
 
   public init() {}
 
-  /// Joins the answers of nodes, with nil for a node that gave none. The query is applied once
-  /// more, so that who may see a pod never depends on an agent.
+  /// Merges the responses of nodes; a body is nil if the node did not respond. The query is applied
+  /// again, so that access control never depends on an agent.
   public init(merging responses: [(node: String, body: Bytes?)], to query: DeletedPodQuery) {
     for (node, body) in responses {
       guard let list = body.flatMap({ try? JSONValue(parsing: $0) }).flatMap({ DeletedPodList($0) })

@@ -2,14 +2,14 @@ import Base
 public import HTTP
 import Objects
 
-/// Selects pods that are gone. A field that is empty selects all.
+/// A query for deleted pods. An empty field matches all pods.
 public struct DeletedPodQuery: Equatable, Sendable {
   public let namespace: String
-  /// A query with a name is answered with whole pods, and any other with summaries.
+  /// The pod name. A query with a name returns full records, and any other returns summaries.
   public let name: String
-  /// The API server sets it for a user whose right comes from within the namespace.
+  /// Set by the API server for a user whose permission is granted within the namespace.
   public var namespaceUID = ""
-  /// At most this many pods are returned.
+  /// The maximum number of pods to return.
   public let limit: Int
   private let uid: String
   private let owner: String
@@ -18,7 +18,7 @@ public struct DeletedPodQuery: Equatable, Sendable {
 
   public static let group = "history.keelson.dev"
 
-  /// Says which parameter is wrong, and what is expected.
+  /// An invalid query parameter. The message names it and the expected value.
   public struct ParameterError: Error, Equatable, Sendable {
     public let message: String
   }
@@ -64,7 +64,7 @@ public struct DeletedPodQuery: Equatable, Sendable {
       && ["", pod.owner.lowercased(), pod.workload.lowercased()].contains(owner.lowercased())
   }
 
-  /// This path and query ask an API server. A name needs a namespace.
+  /// The path and query for a request to the API server. A name requires a namespace.
   public var apiTarget: String {
     let scope = namespace.isEmpty ? [] : ["namespaces", namespace]
     let parts = scope + ["gonepods"] + (name.isEmpty ? [] : [name])
@@ -72,7 +72,7 @@ public struct DeletedPodQuery: Equatable, Sendable {
     return "/apis/\(Self.group)/v1/\(path)" + encoded(adding: [])
   }
 
-  /// This path and query ask an agent.
+  /// The path and query for a request to a node agent.
   public var agentTarget: String {
     let scope = [("namespace", namespace), ("namespaceUID", namespaceUID), ("name", name)]
     return "/gone" + encoded(adding: scope)

@@ -1,28 +1,28 @@
 public import Base
 
-/// Decides which files of gone pods a node keeps: those of the last day, as far as they fit.
+/// Decides which files of deleted pods a node retains: those of the last day, up to a size limit.
 ///
-/// Past the limit, the namespace that takes the most room loses its oldest pod. So a flood of Jobs
-/// in one namespace does not push out the one crash in another.
+/// Over the limit, the namespace that uses the most space loses its oldest pod. A flood of Jobs in
+/// one namespace therefore does not evict a single crash in another.
 public struct DeletedPodRetention: Sendable {
   private let bytesMax: Int
   private var namespaces: [String: NamespaceFiles] = [:]
   private var bytes = 0
 
-  /// Holds the files of one namespace, the oldest first.
+  /// The files of one namespace, oldest first.
   private struct NamespaceFiles {
     var files: [(name: DeletedPodFileName, bytes: Int)] = []
     var bytes = 0
   }
 
-  /// A smaller file counts as this much, which bounds the number of files that a search reads.
+  /// The minimum size that a file counts as, which bounds the number of files that a search reads.
   static let fileBytesMin = 16 << 10
 
   public init(bytesMax: Int = 256 << 20) {
     self.bytesMax = bytesMax
   }
 
-  /// Counts a file, and returns the files that have to go for it. Add the oldest first.
+  /// Adds a file, and returns the files that must be deleted to make room. Add files oldest first.
   public mutating func add(_ name: DeletedPodFileName, bytes size: Int) -> [DeletedPodFileName] {
     let size = max(size, Self.fileBytesMin)
     namespaces[name.namespace, default: NamespaceFiles()].files.append((name, size))
@@ -35,7 +35,7 @@ public struct DeletedPodRetention: Sendable {
     return removed
   }
 
-  /// Returns the files whose day is over, and counts them no more.
+  /// Removes and returns the files that are older than a day.
   public mutating func expire(at now: WallTime) -> [DeletedPodFileName] {
     namespaces.keys.sorted().flatMap { namespace in
       let count = namespaces[namespace]?.files.prefix { $0.name.isExpired(at: now) }.count

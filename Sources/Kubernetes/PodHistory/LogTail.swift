@@ -1,13 +1,13 @@
 public import Base
 
-/// Bounds how much is kept of the logs of a pod that is gone.
+/// Limits the amount of log output that is retained for a deleted pod.
 public enum LogTail {
   public static let linesMax = 200
   private static let attemptBytesMax = 64 << 10
   private static let podBytesMax = 256 << 10
 
-  /// Returns the end of one log of a pod that has `logCount` of them, which share the pod's room.
-  /// It begins with a whole line, unless the last line alone is too long.
+  /// Returns the tail of one of a pod's `logCount` logs, which share the pod's limit. It starts at
+  /// a line boundary, unless the last line alone is too long.
   public static func text(of log: Bytes, logCount: Int) -> String {
     let excess = log.count - min(attemptBytesMax, podBytesMax / max(1, logCount))
     guard excess > 0 else { return log.text }

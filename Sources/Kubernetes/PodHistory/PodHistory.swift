@@ -2,11 +2,11 @@ public import Base
 import JSON
 public import Objects
 
-/// Gathers a living pod's events and peaks of use, which nothing else on its node remembers.
+/// Collects a running pod's events and peak usage, which nothing else on its node retains.
 public struct PodHistory: Equatable, Sendable {
-  /// The event that was seen last comes last.
+  /// The events, most recently seen last.
   public private(set) var events: [DeletedPod.Event] = []
-  /// The keys are the containers' names.
+  /// The peak usage by container name.
   public private(set) var peaks: [String: Usage] = [:]
 
   static let eventsMax = 50
@@ -14,8 +14,8 @@ public struct PodHistory: Equatable, Sendable {
 
   public init() {}
 
-  /// Counts an event. Past the limit, the oldest event of the most frequent reason goes, so that a
-  /// probe whose output varies does not push out all others.
+  /// Records an event. Over the limit, the oldest event with the most frequent reason is dropped,
+  /// so that a probe with varying output does not evict all other events.
   public mutating func add(_ event: DeletedPod.Event) {
     var event = event
     if let index = events.firstIndex(where: event.isDuplicate) {
@@ -28,7 +28,7 @@ public struct PodHistory: Equatable, Sendable {
     events.remove(at: events.firstIndex { counts[$0.reason] == highestCount } ?? 0)
   }
 
-  /// Raises the container's peaks of CPU and of memory, each by itself.
+  /// Updates the container's CPU and memory peaks independently.
   public mutating func add(_ usage: Usage, of container: String) {
     let peak = peaks[container] ?? .zero
     peaks[container] = Usage(
@@ -45,7 +45,7 @@ public struct PodHistory: Equatable, Sendable {
     return Bytes(json.text() + "\n")
   }
 
-  /// A file that is damaged or of another format gives an empty history.
+  /// A file that is corrupt or of another format results in an empty history.
   public init(file: Bytes) {
     guard let json = try? JSONValue(parsing: file), json["format"] == Self.format else { return }
     events = json[list: "events"].compactMap { DeletedPod.Event($0) }

@@ -4,7 +4,7 @@ extension Checker {
   {
     if let target, let loop = macro(name, over: target, arguments) { return loop }
     if let term = expansion(of: name, on: target, arguments, at: offset) { return term }
-    // `sets.contains` is one name, unless a loop's variable hides its first part.
+    // `sets.contains` is a single name, unless a loop variable shadows its first part.
     if let namespace = target?.dottedName, !isLocal(namespace),
       library["\(namespace).\(name)"] != nil
     {
@@ -54,7 +54,7 @@ extension Checker {
     return call("@sortPairs", on: nil, [mapping(target, arguments[0], to: pairs)], at: offset)
   }
 
-  /// These have signatures like functions, but do not evaluate all their operands.
+  /// Operators that have signatures like functions, but do not evaluate all their operands.
   private static let lazyOverloads: [String: Overload] = [
     "_?_:_": .signature([.bool, .first, .first], .first),
     "or": .signature([.optional(.first), .optional(.first)], .optional(.first), isMember: true),
@@ -89,8 +89,8 @@ extension Checker {
     }
   }
 
-  /// Has a function see to a constant argument now, so that a wrong one is a fault of the
-  /// expression.
+  /// Preprocesses a function's constant argument at compile time, so that an invalid one is a
+  /// compile error.
   private mutating func specialize(_ term: TypedNode, _ syntaxNodes: [Syntax]) -> TypedNode {
     guard case .call(let overloads, let operands) = term.form, overloads.count == 1,
       let preparation = overloads[0].specializer,
@@ -106,7 +106,7 @@ extension Checker {
     }
   }
 
-  /// Holds a constant format against a list that is written out.
+  /// Checks a constant format string against a list literal of arguments.
   private mutating func checkFormat(
     _ operands: [TypedNode], _ syntaxNodes: [Syntax], at offset: Int
   ) {

@@ -1,6 +1,5 @@
 extension Checker {
-  /// A macro's name and its number of arguments say what it does, and how many of them are
-  /// variables.
+  /// The kind of each macro and its number of variables, by macro name and argument count.
   private static let macros: [String: [Int: (kind: TypedNode.Loop.Kind, variableCount: Int)]] = [
     "all": [2: (.all, 1), 3: (.all, 2)], "exists": [2: (.exists, 1), 3: (.exists, 2)],
     "exists_one": [2: (.existsOne, 1), 3: (.existsOne, 2)], "existsOne": [3: (.existsOne, 2)],
@@ -11,7 +10,7 @@ extension Checker {
     "optMap": [2: (.mapOptional, 1)], "optFlatMap": [2: (.flatMapOptional, 1)],
   ]
 
-  /// Returns nil where the call is no macro.
+  /// Checks a comprehension macro. Returns nil if the call is not one.
   mutating func macro(_ name: String, over target: Syntax, _ arguments: [Syntax]) -> TypedNode? {
     guard let (kind, count) = Self.macros[name]?[arguments.count] else { return nil }
     let range = check(target)

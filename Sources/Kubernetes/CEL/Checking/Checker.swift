@@ -1,9 +1,9 @@
-/// Resolves an expression's names, and finds its types. The words of faults are those of
+/// Resolves the names in an expression and infers its types. Error messages match those of
 /// Kubernetes.
 struct Checker {
   private(set) var issues: [CompileError.Issue] = []
   private(set) var usedVariables: Set<String> = []
-  /// The variables of the loops around the present part, the outermost first.
+  /// The variables of the enclosing loops, outermost first.
   var locals: [(name: String, type: CELType)] = []
   /// Lists and maps may hold different types only within the arguments of `format`.
   var allowsMixedElements = false
@@ -51,7 +51,7 @@ struct Checker {
     reportError("undeclared reference to '\(name)' (in container '')", at: offset)
   }
 
-  /// Checks a part that has to have one type.
+  /// Checks a subexpression that must have a given type.
   mutating func check(_ syntax: Syntax, is expected: CELType) -> TypedNode {
     let term = check(syntax)
     return expected.joined(with: term.type) == nil
@@ -65,7 +65,7 @@ struct Checker {
 
   // MARK: - Names and fields
 
-  /// Finds a variable or a type whose name has dots.
+  /// Resolves a variable or a type with a qualified name.
   private mutating func resolve(_ syntax: Syntax) -> TypedNode? {
     guard let name = syntax.dottedName, !isLocal(name) else { return nil }
     return resolve(name)

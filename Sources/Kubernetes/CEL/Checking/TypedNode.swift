@@ -1,4 +1,4 @@
-/// A part of an expression whose names have been resolved, and whose type is known.
+/// A node of a type-checked expression, with its names resolved and its type known.
 final class TypedNode: Sendable {
   let form: Form
   let type: CELType
@@ -6,15 +6,15 @@ final class TypedNode: Sendable {
   enum Form: Sendable {
     case constant(Value)
     case variable(String)
-    /// A variable of a loop, counted from the outermost one.
+    /// A loop variable, indexed from the outermost one.
     case local(Int)
     case field(TypedNode, Value, FieldUse)
-    /// The first overload that admits the arguments' values is called.
+    /// The first overload that accepts the argument values is called.
     case call([Overload], [TypedNode])
-    /// `||` is decided by an operand that is true, and `&&` by one that is false.
+    /// `||` short-circuits on an operand that is true, and `&&` on one that is false.
     case logic(shortCircuit: Bool, [TypedNode])
     case condition(TypedNode, TypedNode, TypedNode)
-    /// `or` and `orValue` evaluate their second operand only where the first has no value.
+    /// `or` and `orValue` evaluate their second operand only if the first has no value.
     case fallback(TypedNode, TypedNode, unwraps: Bool)
     case list([Element])
     case map([(key: TypedNode, Element)])
@@ -32,7 +32,8 @@ final class TypedNode: Sendable {
   struct Loop: Sendable {
     let kind: Kind
     let range: TypedNode
-    /// With two, the first is an index or a key, and the second the value there.
+    /// The number of loop variables. With two, the first is an index or a key, and the second is
+    /// its value.
     let variableCount: Int
     let filter: TypedNode?
     let body: TypedNode
@@ -47,8 +48,8 @@ final class TypedNode: Sendable {
     self.type = type
   }
 
-  /// It stands for a part with a fault, and fits everywhere, so that no further faults follow from
-  /// it.
+  /// A placeholder for an invalid subexpression. It matches every type, so it causes no further
+  /// errors.
   static let invalid = TypedNode(.constant(.null), .dyn)
 
   var constant: Value? {

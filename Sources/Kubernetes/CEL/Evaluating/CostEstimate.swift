@@ -1,14 +1,14 @@
-/// How large a value can be at most, as a schema's `maxLength`, `maxItems` and `maxProperties` say.
+/// The maximum size of a value, from a schema's `maxLength`, `maxItems` and `maxProperties`.
 public final class SizeBound: Sendable {
-  /// The bytes of a text, or the items of a list or a map.
+  /// The maximum number of bytes in a string, or of items in a list or a map.
   let count: Double
-  /// It bounds the items of a list, and the values of a map.
+  /// The bound for the items of a list, or the values of a map.
   let item: SizeBound?
-  /// It bounds the keys of a map.
+  /// The bound for the keys of a map.
   let key: SizeBound?
   let fields: [String: SizeBound]
 
-  /// Items, keys and fields for which no bound is passed are taken to be of any size.
+  /// Items, keys and fields without a bound are assumed to be unbounded.
   public convenience init(
     count: UInt64 = 1, item: SizeBound? = nil, key: SizeBound? = nil,
     fields: [String: SizeBound] = [:]
@@ -32,7 +32,7 @@ public final class SizeBound: Sendable {
   /// Returns a bound that holds for the values of both.
   fileprivate static func widest(_ left: SizeBound?, _ right: SizeBound?) -> SizeBound? {
     guard let left, let right, left !== right else { return left === right ? left : nil }
-    // An empty list says nothing of items.
+    // An empty list does not constrain the item bound.
     guard left.count > 0, right.count > 0 else { return left.count > 0 ? left : right }
     return SizeBound(
       max(left.count, right.count), item: widest(left.item, right.item),
@@ -40,9 +40,10 @@ public final class SizeBound: Sendable {
   }
 }
 
-/// Estimates what an expression costs, without running it. A definition that Kubernetes accepts
-/// must pass here too, so the estimate leaves out what Kubernetes' leaves out, such as the size of
-/// objects that are compared. A run may therefore cost more, and its own budget then stops it.
+/// Estimates the cost of an expression without evaluating it. A definition that Kubernetes accepts
+/// must also be accepted here, so the estimate omits what the Kubernetes estimate omits, such as
+/// the size of compared objects. An evaluation may therefore cost more, and is then stopped by its
+/// own budget.
 struct CostEstimate {
   private let variables: [String: SizeBound]
   private var locals: [SizeBound?] = []

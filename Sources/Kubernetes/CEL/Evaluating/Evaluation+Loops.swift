@@ -21,7 +21,8 @@ extension Evaluation {
     }
   }
 
-  /// `variables` gives the values of a round's variables, which stand in `locals` from `slot` on.
+  /// `variables` returns the loop variables of an iteration, which are stored in `locals` starting
+  /// at `slot`.
   private mutating func run(
     _ loop: TypedNode.Loop, iterations: Int, from slot: Int,
     _ variables: (Int) -> (key: Value, value: Value)

@@ -1,9 +1,9 @@
-/// One run of an expression. Each step is paid before it is taken, so the budget bounds time and
-/// memory.
+/// One evaluation of an expression. Each step is charged before it runs, so the budget limits time
+/// and memory.
 struct Evaluation {
   private let variables: [String: Value]
   private(set) var budget: UInt64
-  /// The values of the loops' variables, the outermost first.
+  /// The values of the loop variables, outermost first.
   var locals: [Value] = []
 
   init(variables: [String: Value], budget: UInt64) {
@@ -140,7 +140,8 @@ struct Evaluation {
   }
 }
 
-/// The outcome of `&&`, `||`, `all` or `exists`. An operand that decides counts before any error.
+/// The result of `&&`, `||`, `all` or `exists`. A short-circuiting operand takes precedence over
+/// any error.
 struct LogicalResult {
   private let shortCircuit: Bool
   private var outcome: Result<Bool, CELRuntimeError>
@@ -150,7 +151,8 @@ struct LogicalResult {
     outcome = .success(!shortCircuit)
   }
 
-  /// Throws only where the budget is spent.
+  /// Adds an operand, and returns whether the result is final. Throws only if the budget is
+  /// exhausted.
   mutating func isDecided(by operand: Result<Bool, CELRuntimeError>) throws(CELRuntimeError) -> Bool
   {
     if operand == .failure(.overBudget) { throw .overBudget }

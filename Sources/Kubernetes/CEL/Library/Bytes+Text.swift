@@ -1,6 +1,6 @@
 import Base
 
-/// Works on UTF-8. CEL's positions count Unicode scalars.
+/// String operations on UTF-8. CEL positions count Unicode scalars.
 extension Bytes {
   var scalarCount: Int { (0..<count).count(where: isScalarStart) }
 
@@ -9,8 +9,8 @@ extension Bytes {
 
   private func isScalarStart(_ offset: Int) -> Bool { self[offset] & 0xC0 != 0x80 }
 
-  /// Returns all offsets at which a text occurs, in time that is linear in both (Knuth, Morris and
-  /// Pratt). An empty one occurs before each scalar, and at the end.
+  /// Returns all offsets of a substring, in linear time (Knuth-Morris-Pratt). An empty substring
+  /// occurs before each scalar and at the end.
   func occurrences(of pattern: Bytes, overlapping: Bool = true) -> [Int] {
     guard !pattern.isEmpty else { return scalarOffsets }
     guard pattern.count <= count else { return [] }
@@ -35,7 +35,7 @@ extension Bytes {
     return found
   }
 
-  /// Returns what lies around separators of one length at these offsets.
+  /// Splits the bytes at separators of the given length at the given offsets.
   func pieces(around offsets: some Sequence<Int>, ofLength length: Int) -> [Bytes] {
     let ends = Array(offsets)
     return zip([0] + ends.map { $0 + length }, ends + [count]).map { self[$0..<$1] }

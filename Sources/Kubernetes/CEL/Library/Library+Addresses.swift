@@ -1,15 +1,15 @@
 import Base
 
-/// An address of IPv4 or IPv6.
+/// An IPv4 or IPv6 address.
 private struct AddressValue: OpaqueValue, CustomStringConvertible {
   static let typeName = "net.IP"
 
-  /// An IPv4 address has the highest 32.
+  /// The address bits. An IPv4 address uses the highest 32.
   var bits: UInt128
   let isV6: Bool
 
-  /// Reads an address without a zone, leading zeros, or IPv4 within IPv6, since programs disagree
-  /// on those.
+  /// Parses an address. Zones, leading zeros and IPv4-mapped IPv6 addresses are rejected, because
+  /// programs interpret them differently.
   init(_ text: String) throws(CELRuntimeError) {
     if let address = IPv4Address(canonical: text) {
       (bits, isV6) = (UInt128(address.bits) << 96, false)
@@ -33,7 +33,7 @@ private struct AddressValue: OpaqueValue, CustomStringConvertible {
       : "\(IPv4Address(bits: UInt32(bits >> 96)))"
   }
 
-  /// Tells whether its first 32 bits are `v4` or `v6`, as far as that one's mask goes.
+  /// Returns whether the first 32 bits match `v4` or `v6` under the corresponding mask.
   func hasPrefix(v4: (UInt32, mask: UInt32), v6: (UInt32, mask: UInt32)) -> Bool {
     UInt32(bits >> 96) & (isV6 ? v6 : v4).mask == (isV6 ? v6 : v4).0
   }

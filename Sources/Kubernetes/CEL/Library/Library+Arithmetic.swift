@@ -1,7 +1,7 @@
 import Base
 
 extension Library {
-  /// Adds `+`, `-`, `*`, `/` and `%`. What does not fit its type is an error, but for doubles.
+  /// Adds `+`, `-`, `*`, `/` and `%`. Overflow is an error, except for doubles.
   mutating func addArithmetic() {
     for type in [CELType.int, .uint] {
       addInteger("_+_", [type, type], type) { $0 + $1 }
@@ -16,7 +16,7 @@ extension Library {
       }
       addInteger("_%_", [type, type], type) { left, right throws(CELRuntimeError) in
         guard right != 0 else { throw .failed("modulus by zero") }
-        // It overflows where the quotient does.
+        // The remainder overflows if the quotient does.
         return left == Int64.min && right == -1 ? .max : left % right
       }
     }
@@ -64,7 +64,7 @@ extension Library {
 }
 
 extension Value {
-  /// Makes an `int`, a `uint` or a time of a number that has to fit it.
+  /// Creates an `int`, a `uint`, a timestamp or a duration. Throws if the number is out of range.
   init(_ number: Int128, as type: CELType) throws(CELRuntimeError) {
     let (value, kind): (Value?, String) =
       switch type {

@@ -1,10 +1,10 @@
 import Base
 
-/// What an expression asks of `authorizer`: whether somebody may do something.
+/// An authorization check that an expression performs with `authorizer`.
 public struct AuthorizerQuery: Hashable, Sendable {
-  /// The question is about this service account. If it is nil, it is about the request's user.
+  /// The service account to check, or nil for the request's user.
   public var account: Account?
-  /// The question is about this path if there is one, and else about the resource.
+  /// The non-resource path to check, or nil to check the resource.
   public var path: String?
   public var group = ""
   public var resource = ""
@@ -18,14 +18,14 @@ public struct AuthorizerQuery: Hashable, Sendable {
     public let name: String
   }
 
-  /// An authorizer returns why it allows something, or nil if it does not allow it.
+  /// Returns the reason that the action is allowed, or nil if it is not allowed.
   public typealias Authorizer = @Sendable (AuthorizerQuery) -> String?
 
   public init() {}
 }
 
-/// An expression builds its question call by call. Each stage is a type of its own, so that the
-/// checker refuses `authorizer.check('get')`.
+/// An expression builds its query with a chain of calls. Each stage has its own type, so that the
+/// checker rejects `authorizer.check('get')`.
 private protocol QueryStage: Sendable {
   static var typeName: String { get }
 }
@@ -55,9 +55,9 @@ private struct Decision: OpaqueValue {
 }
 
 extension CELType {
-  /// The variable `authorizer` has this type.
+  /// The type of the variable `authorizer`.
   public static let authorizer = QueryBuilder<InitialStage>.type
-  /// The variable `authorizer.requestResource` has this type.
+  /// The type of the variable `authorizer.requestResource`.
   public static let resourceCheck = QueryBuilder<ResourceStage>.type
 }
 
@@ -66,7 +66,7 @@ extension Value {
     .opaque(QueryBuilder<InitialStage>(query: AuthorizerQuery(), authorizer: authorizer))
   }
 
-  /// Makes a question about a resource that only lacks its verb.
+  /// Creates a resource check that lacks only its verb.
   public static func resourceCheck(
     _ query: AuthorizerQuery, _ authorizer: @escaping AuthorizerQuery.Authorizer
   ) -> Value {
@@ -75,14 +75,14 @@ extension Value {
 }
 
 extension Library {
-  /// It has the functions of `kubernetes`, and those of `authorizer`.
+  /// The `kubernetes` library plus the functions of `authorizer`.
   public static let admission: Library = {
     var library = Library.kubernetes
     library.addAuthorizer()
     return library
   }()
 
-  /// Kubernetes prices a check so that an expression can afford two.
+  /// The cost of a check. As in Kubernetes, an expression's budget allows two checks.
   private static let checkCost = 350_000.0
 
   private mutating func addAuthorizer() {
@@ -112,7 +112,7 @@ extension Library {
     add(".reason", [Decision.type], .string) {
       Value($0.opaque(0, Decision.self).allowReason ?? "")
     }
-    // Decisions are made from a view in memory, which cannot fail.
+    // Decisions use an in-memory view, so they cannot fail.
     add(".errored", [Decision.type], .bool) { _ in .bool(false) }
     add(".error", [Decision.type], .string) { _ in Value("") }
   }

@@ -42,7 +42,7 @@ extension Library {
       $0.first == "+" || $0.first == "-" ? nil : UInt64($0).map(Value.uint)
     }
     addStringConversion(.double) { text in
-      // A number that is too large is an error, while "inf" is none.
+      // An out-of-range number is an error, but "inf" is not.
       Double(text).flatMap { $0.isInfinite && text.contains(where: \.isNumber) ? nil : .double($0) }
     }
     addStringConversion(.bool) { text in
@@ -59,7 +59,7 @@ extension Library {
       .duration, errorMessage: "invalid duration argument", Value.init(goDuration:))
   }
 
-  /// Adds the conversion from a string. A constant is converted at once.
+  /// Adds the conversion from a string. A constant is converted at compile time.
   private mutating func addStringConversion(
     _ type: CELType, errorMessage: String? = nil, _ parse: @escaping @Sendable (String) -> Value?
   ) {

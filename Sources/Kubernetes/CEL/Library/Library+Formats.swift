@@ -1,6 +1,6 @@
 import Objects
 
-/// A named format tells what is wrong with a string, as `format.dns1123Label()` does.
+/// A named format that validates a string, such as `format.dns1123Label()`.
 private struct FormatValue: OpaqueValue {
   static let typeName = "kubernetes.NamedFormat"
 

@@ -1,5 +1,5 @@
 extension Library {
-  /// Adds Kubernetes' functions of lists, and those that take lists for sets.
+  /// Adds the Kubernetes list functions, and the functions that treat lists as sets.
   mutating func addLists() {
     let linearCost: Overload.SizeFunction = { $0[0] }
     for (type, zero) in [

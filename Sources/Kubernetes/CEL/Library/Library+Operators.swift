@@ -34,7 +34,7 @@ extension Library {
           arguments throws(CELRuntimeError) in
           try arguments[0].element(at: arguments[1], isOptional: name == "_[?_]")
         }
-        // A long key has to be hashed, which Kubernetes' estimate leaves out.
+        // A long key must be hashed, which the Kubernetes estimate omits.
         index.runtimeCost = { ($0[1].size / 100).rounded(.down) }
         add(name, index)
       }
@@ -51,7 +51,7 @@ extension Library {
       var stringSize = Overload(parameters: [.string], result: .int) {
         .int(Int64($0.bytes(0).scalarCount))
       }
-      // Kubernetes' estimate is 1, however long the text is.
+      // The Kubernetes estimate is 1, regardless of the string's length.
       stringSize.runtimeCost = { ($0[0].size / 1000).rounded(.down) }
       add(name, stringSize)
       add(name, [.bytes], .int) { .int(Int64($0.bytes(0).count)) }
@@ -62,8 +62,8 @@ extension Library {
 }
 
 extension Value {
-  /// Returns an item of a list, or a value of a map. Within an optional value, or with
-  /// `isOptional`, the result is optional, and a missing one is no error.
+  /// Returns a list item or a map value. For an optional value, or with `isOptional`, the result is
+  /// optional and a missing element is not an error.
   func element(at key: Value, isOptional: Bool) throws(CELRuntimeError) -> Value {
     let found: Value?
     switch self {

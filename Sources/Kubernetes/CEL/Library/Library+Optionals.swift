@@ -1,5 +1,5 @@
 extension Library {
-  /// Adds the functions of optional values. `or` and `orValue` are the checker's own.
+  /// Adds the functions for optional values. The checker implements `or` and `orValue`.
   mutating func addOptionals() {
     add("optional.of", [.first], .optional(.first), resultSize: .likeFirst) { .optional($0[0]) }
     add("optional.ofNonZeroValue", [.first], .optional(.first), resultSize: .likeFirst) {
@@ -19,7 +19,7 @@ extension Library {
 }
 
 extension Value {
-  /// It is what a field of its type has while nobody has set it.
+  /// Whether this is the zero value of its type.
   fileprivate var isZero: Bool {
     switch self {
     case .null, .bool(false), .int(0), .uint(0), .double(0), .duration(0): true

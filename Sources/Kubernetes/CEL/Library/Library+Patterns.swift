@@ -22,7 +22,7 @@ extension Library {
     }
   }
 
-  /// A constant pattern is compiled once.
+  /// Adds a regular expression function. A constant pattern is compiled only once.
   private mutating func addSearch(
     _ name: String, extraParameters: [CELType] = [], _ result: CELType,
     _ search: @escaping @Sendable (Pattern, Arguments) -> Value

@@ -1,11 +1,12 @@
 public import Objects
 
-/// A quantity such as `1.5Gi`, as expressions have it.
+/// The CEL value of a quantity such as `1.5Gi`.
 private struct QuantityValue: OpaqueValue, CustomStringConvertible {
   static let typeName = "kubernetes.Quantity"
 
   let amount: Quantity
-  /// Kubernetes takes a fraction with a binary suffix for no integer, whatever it comes to.
+  /// Whether the quantity has a fraction and a binary suffix. Kubernetes never treats such a value
+  /// as an integer.
   var hasFraction = false
 
   static func == (left: Self, right: Self) -> Bool { left.amount == right.amount }
@@ -93,7 +94,7 @@ extension Library {
 }
 
 extension Quantity {
-  /// It goes by the finest unit that still holds the number.
+  /// The approximate value, computed from the smallest unit that does not overflow.
   fileprivate var approximation: Double {
     let scaled = [(nanoValue, 1e9), (milliValue, 1e3)].first { $0.0 != .max && $0.0 != .min }
     return scaled.map { Double($0) / $1 } ?? Double(value)

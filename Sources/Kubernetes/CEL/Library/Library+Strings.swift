@@ -1,7 +1,7 @@
 import Base
 
 extension Library {
-  /// Adds the functions of strings: CEL's own, and version 2 of its extension.
+  /// Adds the string functions: the CEL built-ins, and version 2 of the strings extension.
   mutating func addStrings() {
     let (one, two): ([CELType], [CELType]) = ([.string], [.string, .string])
     let secondArgumentCost: Overload.SizeFunction = { Cost.ofTraversal(over: $0[1]) }
@@ -50,7 +50,7 @@ extension Library {
   }
 
   private mutating func addIndexFunctions() {
-    /// Returns the offset of the scalar whose position an argument is.
+    /// Returns the byte offset of the scalar position in an argument.
     @Sendable func offset(_ index: Int, _ arguments: Arguments, _ offsets: [Int])
       throws(CELRuntimeError) -> Int
     {
@@ -95,7 +95,7 @@ extension Library {
     }
   }
 
-  /// A negative limit, like none, means all.
+  /// Adds `split`, `replace` and `join`. A negative or missing limit means no limit.
   private mutating func addSplitReplaceJoin() {
     let twoPasses: Overload.SizeFunction = { Cost.ofTraversal(over: 2 * $0[0]) }
     @Sendable func limit(_ index: Int, _ arguments: Arguments) -> Int {

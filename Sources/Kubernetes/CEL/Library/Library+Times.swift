@@ -1,7 +1,8 @@
 import Base
 
 extension Library {
-  /// Adds the parts of timestamps and durations. A zone is `UTC` or an offset such as `+02:00`.
+  /// Adds the accessors for timestamps and durations. A zone is `UTC` or an offset such as
+  /// `+02:00`.
   mutating func addTimes() {
     let day: Int64 = 86_400
     let parts: [(String, @Sendable (CivilTime, _ seconds: Int64) -> Int64)] = [
@@ -42,7 +43,7 @@ extension Library {
     }
   }
 
-  /// It counts from 0.
+  /// Returns the zero-based day of the year.
   private static func dayOfYear(_ time: CivilTime) -> Int64 {
     let isLeap = time.year % 4 == 0 && (time.year % 100 != 0 || time.year % 400 == 0)
     let months = [31, isLeap ? 29 : 28, 31, 30, 31, 30, 31, 31, 30, 31, 30]

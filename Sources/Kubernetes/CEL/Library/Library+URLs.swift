@@ -1,13 +1,13 @@
 import Base
 
-/// An absolute URL or an absolute path, as Go's `url.ParseRequestURI` takes them.
+/// An absolute URL or an absolute path, as accepted by Go's `url.ParseRequestURI`.
 private struct URLValue: OpaqueValue, CustomStringConvertible {
   static let typeName = "kubernetes.URL"
   static let errorPrefix = "URL parse error during conversion from string: "
 
   let description: String
   private(set) var scheme = ""
-  /// It has the port, and an IPv6 address has its brackets.
+  /// The host, including the port and the brackets of an IPv6 address.
   private(set) var host = ""
   private(set) var path: Substring
   private let query: Substring
@@ -67,7 +67,7 @@ private struct URLValue: OpaqueValue, CustomStringConvertible {
     }.joined()
   }
 
-  /// Pairs that cannot be read are left out.
+  /// The query parameters. Malformed pairs are skipped.
   var parameters: Value {
     var values: [String: [Value]] = [:]
     for pair in query.split(byte: "&") where !pair.contains(";") {
@@ -92,7 +92,7 @@ private struct URLValue: OpaqueValue, CustomStringConvertible {
 }
 
 extension Library {
-  /// Returns why a text is no URL, or nil where it is one.
+  /// Returns the reason that a string is not a valid URL, or nil if it is valid.
   static func validationError(forURL text: String) -> String? {
     do {
       _ = try URLValue(text)

@@ -1,7 +1,7 @@
 import Base
 
 extension Library {
-  /// The library for the selectors of devices.
+  /// The library for device selectors.
   public static let devices: Library = {
     var library = Library.kubernetes
     library.hasBindings = true

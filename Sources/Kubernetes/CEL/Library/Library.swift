@@ -3,15 +3,15 @@ import Base
 /// The functions that expressions may call.
 public struct Library: Sendable {
   private var overloads: [String: [Overload]] = [:]
-  /// Expressions may name these types.
+  /// The names of the opaque types that expressions may reference.
   private(set) var opaqueTypes: Set<String> = []
   /// The types that `Type{field: value}` can create, together with those named `Type.*`.
   var structures: Set<String> = []
   /// Whether `cel.bind` is available.
   var hasBindings = false
 
-  /// CEL's own functions, and those that Kubernetes adds for strings, lists, sets, optional values,
-  /// URLs, quantities, addresses, named formats and semantic versions.
+  /// The CEL built-in functions, and those that Kubernetes adds for strings, lists, sets, optional
+  /// values, URLs, quantities, addresses, named formats and semantic versions.
   public static let kubernetes: Library = {
     var library = Library()
     library.addOperators()
@@ -33,7 +33,7 @@ public struct Library: Sendable {
 
   subscript(name: String) -> [Overload]? { overloads[name] }
 
-  /// Adds a function. One whose name begins with a dot is called on its first parameter:
+  /// Adds a function. A name that starts with a dot declares a method of the first parameter:
   /// `a.size()`.
   mutating func add(
     _ name: String, _ parameters: [CELType], _ result: CELType,
@@ -54,7 +54,8 @@ public struct Library: Sendable {
     if case .opaque(let type) = overload.result { opaqueTypes.insert(type) }
   }
 
-  /// Adds a function that makes an opaque value of a string, and one that tells whether it can.
+  /// Adds a function that parses a string into an opaque value, and one that tests whether a string
+  /// is valid.
   mutating func addParser<Kind: OpaqueValue>(
     _ name: String, test: String, resultSize: Overload.ResultSize = .atMost { _ in 1 },
     _ parse: @escaping @Sendable (String) throws(CELRuntimeError) -> Kind
@@ -68,8 +69,9 @@ public struct Library: Sendable {
     }
   }
 
-  /// Adds a function that goes once through its first argument, but which Kubernetes estimates at
-  /// 1. Definitions rely on that estimate, so the pass is paid for only when the function runs.
+  /// Adds a function that traverses its first argument once, but for which Kubernetes estimates a
+  /// constant cost of 1.
+  /// Definitions rely on that estimate, so the traversal is charged only at run time.
   mutating func addWithRuntimeCost(
     _ name: String, _ parameters: [CELType], _ result: CELType,
     resultSize: Overload.ResultSize = .unknown, _ body: @escaping Overload.Body
@@ -80,44 +82,45 @@ public struct Library: Sendable {
     add(name, overload)
   }
 
-  /// This is the cost of a function that goes once through its first argument.
+  /// The cost of a function that traverses its first argument once.
   static let traversalCost: Overload.SizeFunction = { Cost.ofTraversal(over: $0[0]) }
 }
 
-/// One signature of a function, with what it does and what that costs.
+/// One signature of a function, with its implementation and its cost.
 struct Overload: Sendable {
   typealias Body = @Sendable (Arguments) throws(CELRuntimeError) -> Value
-  /// It takes the extents of the arguments, or their bounds.
+  /// A function of the sizes of the arguments, or of their upper bounds.
   typealias SizeFunction = @Sendable ([Double]) -> Double
 
   let parameters: [CELType]
   let result: CELType
   var isMember = false
   var cost: SizeFunction = { _ in 1 }
-  /// A part of the cost that only the values tell, and so no estimate has.
+  /// An additional cost that depends on the argument values, and so is not part of the estimate.
   var runtimeCost: (@Sendable ([Value]) -> Double)?
   var resultSize = ResultSize.unknown
   var specializer: Specializer?
   var body: Body
 
-  /// Says how large the result is at most.
+  /// The upper bound on the size of the result.
   enum ResultSize: Sendable {
     case unknown, likeFirst, itemOfFirst, sum
-    /// The result is the pieces of a text, or the text that is made of a list of pieces.
+    /// The result is the parts of a split string, or the string joined from a list.
     case split, joined
-    /// The items of such a list are no larger than the first argument.
+    /// A bound computed from the argument sizes. The items of a list are no larger than the first
+    /// argument.
     case atMost(SizeFunction)
   }
 
-  /// Makes a body for calls in which one argument is a constant.
+  /// Creates a specialized body for calls in which one argument is a constant.
   struct Specializer: Sendable {
     let argument: Int
-    /// The fault says this where `make` throws; nil takes the error's own words.
+    /// The compile error message if `make` throws. If nil, the thrown error's description is used.
     var errorMessage: String?
     let make: @Sendable (Value) throws(CELRuntimeError) -> Body
   }
 
-  /// Makes one that only the checker uses.
+  /// Returns an overload without an implementation, for use by the checker only.
   static func signature(_ parameters: [CELType], _ result: CELType, isMember: Bool = false)
     -> Overload
   {
@@ -126,7 +129,7 @@ struct Overload: Sendable {
     }
   }
 
-  /// Returns nil where arguments of these types do not fit.
+  /// Returns the result type, or nil if arguments of these types do not match.
   func result(for arguments: [CELType]) -> CELType? {
     var bindings: [String: CELType] = [:]
     guard arguments.count == parameters.count,
@@ -141,7 +144,8 @@ extension CELType {
   static let second = parameter("B")
 }
 
-/// The arguments of a call. They fit its overload's parameters, so each is asked for by its type.
+/// The arguments of a call. They match the overload's parameters, so the typed accessors do not
+/// fail.
 struct Arguments {
   let values: [Value]
 
@@ -158,7 +162,7 @@ struct Arguments {
     if case .double(let number) = values[index] { number } else { mismatch(index) }
   }
 
-  /// Returns an `int`, a `uint`, or the nanoseconds of a time, with room to calculate.
+  /// Returns an `int`, a `uint`, or the nanoseconds of a time, widened to avoid overflow.
   func int128(_ index: Int) -> Int128 {
     switch values[index] {
     case .int(let number), .duration(let number): Int128(number)

@@ -2,12 +2,12 @@ import Base
 import Objects
 import Regex
 
-/// These are the formats of OpenAPI strings that Kubernetes checks (kube-openapi's `strfmt`).
+/// The OpenAPI string formats that Kubernetes validates (kube-openapi's `strfmt`).
 public enum StringFormat: String, Sendable {
   case bsonobjectid, uri, email, hostname, ipv4, ipv6, cidr, mac, uuid, uuid3, uuid4, uuid5
   case isbn, isbn10, isbn13, creditcard, ssn, hexcolor, rgbcolor, byte, date, duration, datetime
 
-  /// Dashes in the name do not count. It fails for a format that is not checked, such as `int32`.
+  /// Ignores dashes in the name. Returns nil for a format that is not validated, such as `int32`.
   public init?(name: String) { self.init(rawValue: name.filter { $0 != "-" }) }
 
   public func accepts(_ text: String) -> Bool {
@@ -26,8 +26,8 @@ public enum StringFormat: String, Sendable {
     }
   }
 
-  /// Returns the bytes, timestamp or duration that a rule sees in place of such a string. The
-  /// result is nil for a wrong text, and for the formats that rules see as strings.
+  /// Returns the bytes, timestamp or duration that a rule sees for a string of this format. Returns
+  /// nil for an invalid string, and for formats that rules see as strings.
   public func value(of text: String) -> Value? {
     if self == .byte { return Base64.decode(text).map(Value.bytes) }
     if self == .date { return Timestamp(text + "T00:00:00Z").map(Value.timestamp) }
@@ -59,7 +59,7 @@ public enum StringFormat: String, Sendable {
         + #"|(3[47]\d\d|2131|1800)\d{11}|3(0[0-5]|[68]\d)\d{11}"#,
     ]
     return texts.mapValues { text in
-      // `\h` is this table's own short form of a hexadecimal digit.
+      // In this table, `\h` is shorthand for a hexadecimal digit.
       let parts = text.split(separator: #"\h"#, omittingEmptySubsequences: false)
       do {
         return try Pattern("^(?:\(parts.joined(separator: "[[:xdigit:]]")))$")
@@ -104,7 +104,7 @@ public enum StringFormat: String, Sendable {
     return sum % (length == 10 ? 11 : 10) == 0
   }
 
-  /// The check digit is Luhn's. Signs other than digits do not count.
+  /// Validates the Luhn check digit. Characters other than digits are ignored.
   private static func isCardNumber(_ text: String) -> Bool {
     let digits = text.utf8.filter { (0x30...0x39).contains($0) }
     guard creditcard.matches(String(decoding: digits, as: UTF8.self)) else { return false }
@@ -123,7 +123,7 @@ public enum StringFormat: String, Sendable {
     (["w", "wk"], "week", 604_800_000_000_000),
   ]
 
-  /// Reads durations such as `1d` and `3 weeks 2 days`. Anything between the amounts is skipped.
+  /// Parses durations such as `1d` and `3 weeks 2 days`. Anything between the amounts is skipped.
   private static func parseVerboseDuration(_ text: String) -> Value? {
     var rest = text.drop { !$0.isNumber }
     var total: Int64?

@@ -1,9 +1,9 @@
 import Base
 
-/// The text on which `format` is called, cut at its clauses.
+/// A parsed format string of the `format` function.
 struct TextFormat {
   private(set) var clauses: [Clause] = []
-  /// One stands before each clause, and one behind the last.
+  /// The literal text before each clause, and after the last one.
   private var literals = [""]
 
   /// A clause such as `%d` or `%.2f`.
@@ -22,7 +22,7 @@ struct TextFormat {
         "f": ("fixed-point", [.double], "doubles"), "e": ("scientific", [.double], "doubles"),
       ]
 
-    /// Says why an argument of that type does not fit; nil if it may.
+    /// Returns an error message if the clause does not accept an argument of this type.
     func typeError(to type: CELType) -> String? {
       guard let rule = Self.rules[verb], type != .dyn, !rule.types.contains(type) else {
         return nil
@@ -46,7 +46,7 @@ struct TextFormat {
       }
     }
 
-    /// Kubernetes writes an exponent as a printer would: 1.5×10⁰³.
+    /// Formats a double. Kubernetes writes the exponent as a superscript: 1.5×10⁰³.
     private func text(of number: Double) -> String {
       if let word = DecimalDigits.nonFiniteText(for: number) { return word }
       let (sign, digits) = (number.sign == .minus ? "-" : "", DecimalDigits(exactly: number))
@@ -61,7 +61,7 @@ struct TextFormat {
 
   private static let precisionMax = 100
 
-  /// Throws for a wrong clause, and for more clauses than arguments.
+  /// Throws if a clause is invalid, or if there are more clauses than arguments.
   init(_ text: Bytes, argumentCount: Int) throws(CELRuntimeError) {
     func parseError(_ reason: String) -> CELRuntimeError {
       .failed("could not parse formatting clause: " + reason)

@@ -1,30 +1,30 @@
 import Base
 
-/// One word of an expression.
+/// A token of a CEL expression.
 struct CELToken {
   let kind: Kind
-  /// It counts Unicode scalars from 0.
+  /// The zero-based position, in Unicode scalars.
   let offset: Int
 
   enum Kind {
     case name(String)
     /// An operator, a bracket, or `in`.
     case symbol(String)
-    /// The sign before it decides whether it is an `int`.
+    /// The magnitude of an integer literal. Whether it fits an `int` depends on the preceding sign.
     case integer(UInt64)
     case literal(Value)
     case end
   }
 }
 
-/// Cuts an expression into tokens.
+/// Splits an expression into tokens.
 struct CELLexer {
   typealias Issue = CompileError.Issue
 
   private let scalars: [Unicode.Scalar]
   private var position = 0
 
-  /// This is Kubernetes' limit too.
+  /// The maximum length of an expression, as in Kubernetes.
   private static let lengthMax = 100_000
   private static let symbols =
     ["==", "!=", "<=", ">=", "&&", "||"] + "<>!?:.,+-*/%()[]{}".map(String.init)
@@ -33,7 +33,7 @@ struct CELLexer {
     "\\": 92, "`": 96,
   ]
 
-  /// The last token is the end.
+  /// Returns the tokens of an expression. The last one is `end`.
   static func tokens(of text: String) throws(Issue) -> [CELToken] {
     var lexer = CELLexer(scalars: Array(text.unicodeScalars))
     guard lexer.scalars.count <= lengthMax else {

@@ -1,4 +1,4 @@
-/// Makes a tree of tokens, by the grammar of CEL's definition.
+/// Parses tokens into a syntax tree, according to the CEL grammar.
 struct CELParser {
   typealias Issue = CompileError.Issue
 
@@ -6,9 +6,9 @@ struct CELParser {
   private var position = 0
   private var depth = 0
 
-  /// All later steps recurse over the tree.
+  /// The maximum tree height. It is needed because all later phases recurse over the tree.
   private static let heightMax = 100
-  /// Binary operators, from those that bind least.
+  /// The binary operators, from lowest to highest precedence.
   private static let precedenceLevels = [
     ["||"], ["&&"], ["<", "<=", ">", ">=", "==", "!=", "in"], ["+", "-"], ["*", "/", "%"],
   ]
@@ -41,8 +41,8 @@ struct CELParser {
       .call("_?_:_", target: nil, [condition, first, try expression()]), at: tokenOffset)
   }
 
-  /// Reads operators of that level and those that bind more. A chain of `&&` or `||` is one call,
-  /// so its length does not count as depth.
+  /// Parses operators of the given precedence level and higher. A chain of `&&` or `||` is one
+  /// call, so its length does not count as depth.
   private mutating func binary(from lowest: Int) throws(Issue) -> Syntax {
     var left = try unary()
     while case .symbol(let symbol) = tokens[position].kind,
@@ -170,7 +170,8 @@ struct CELParser {
     return try node(.structure(type, fields), at: start)
   }
 
-  /// Takes a comma or the closing bracket. A comma may follow the last element.
+  /// Consumes a comma or the closing bracket, and returns whether an element follows. A trailing
+  /// comma is allowed.
   private mutating func hasElement(before bracket: String, isFirst: Bool) throws(Issue) -> Bool {
     if isFirst || consume(",") { return !consume(bracket) }
     try expect(bracket)

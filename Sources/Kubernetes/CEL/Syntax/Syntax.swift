@@ -1,10 +1,11 @@
-/// An expression as a tree, before its names have a meaning. Operators are calls: `a + b` calls
-/// `_+_`.
+/// A node of an expression's syntax tree, before name resolution. Operators are calls: `a + b`
+/// calls `_+_`.
 final class Syntax {
   let form: Form
-  /// A fault of it is shown there: at an operator, at a call's bracket, or at its first character.
+  /// The position at which errors are reported: the operator, a call's bracket, or the first
+  /// character.
   let offset: Int
-  /// The number of levels, this one among them.
+  /// The number of tree levels, including this node.
   let height: Int
 
   enum Form {
@@ -19,7 +20,7 @@ final class Syntax {
     case structure(String, [(key: Syntax, Element)])
   }
 
-  /// An item of a list or a value of a map. An optional one is left out where it has no value.
+  /// A list item or a map value. An optional element is omitted if it has no value.
   struct Element {
     let value: Syntax
     let isOptional: Bool
@@ -39,7 +40,7 @@ final class Syntax {
     height = 1 + (parts.map(\.height).max() ?? 0)
   }
 
-  /// Nil unless it is a name, or names with dots between them.
+  /// The qualified name, or nil if the node is not a name or a dot-separated sequence of names.
   var dottedName: String? {
     switch form {
     case .name(let name): name

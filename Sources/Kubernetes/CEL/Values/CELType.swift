@@ -1,16 +1,16 @@
-/// What the checker knows of a value.
+/// The static type of a CEL value.
 public indirect enum CELType: Equatable, Sendable, CustomStringConvertible {
-  /// It may be anything, and is looked at when the expression runs.
+  /// Any type. The value is checked at run time.
   case dyn
   case null, bool, int, uint, double, string, bytes, duration, timestamp, type
   case list(CELType)
   case map(CELType, CELType)
   case optional(CELType)
-  /// A map whose keys are known beforehand, each with a type of its own.
+  /// A map with a fixed set of keys, each with its own type.
   case object(name: String, fields: [String: CELType])
-  /// A library's own kind of value, such as `kubernetes.Quantity`.
+  /// A type that a library defines, such as `kubernetes.Quantity`.
   case opaque(String)
-  /// In a function's signature, the same name stands for the same type.
+  /// A type parameter in a function's signature. Equal names denote the same type.
   case parameter(String)
 
   public var description: String {
@@ -33,7 +33,7 @@ public indirect enum CELType: Equatable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// Returns a type that values of both have; nil where they do not go together.
+  /// Returns the common type of both types, or nil if they are incompatible.
   func joined(with other: CELType) -> CELType? {
     switch (self, other) {
     case (.dyn, _), (_, .dyn): return .dyn
@@ -57,8 +57,8 @@ public indirect enum CELType: Equatable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// Tells whether an argument of that type fits this parameter, and notes what its names stand
-  /// for.
+  /// Returns whether an argument of the given type matches this parameter, and records the type
+  /// parameter bindings.
   func accepts(_ argument: CELType, _ bindings: inout [String: CELType]) -> Bool {
     switch (self, argument) {
     case (.parameter(let name), _):
@@ -86,7 +86,7 @@ public indirect enum CELType: Equatable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// Tells whether a value fits this parameter. Of a list only the first item is looked at.
+  /// Returns whether a value matches this parameter. Only the first item of a list is checked.
   func admits(_ value: Value) -> Bool {
     switch self {
     case .dyn, .parameter: true
@@ -98,8 +98,7 @@ public indirect enum CELType: Equatable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// The number of types that it is made of, counted up to a limit. An object's fields do not
-  /// count.
+  /// Returns the number of component types, up to a limit. An object's fields do not count.
   func size(upTo limit: Int) -> Int {
     guard limit > 0 else { return 0 }
     switch self {

@@ -1,12 +1,12 @@
 import Base
 
-/// The digits of a finite double without its sign, which is 0.DIGITS times ten to the power of
-/// `point`.
+/// The decimal digits of the magnitude of a finite double. The value is 0.DIGITS times ten to the
+/// power of `point`.
 struct DecimalDigits {
   private var digits: [UInt8]
   private var point: Int
 
-  /// Returns the shortest text that reads back as the number, laid out as by Go's `%g`.
+  /// Returns the shortest text that parses back to the number, formatted as by Go's `%g`.
   static func shortestText(of number: Double) -> String {
     if let text = nonFiniteText(for: number) { return text }
     let decimal = DecimalDigits(shortest: number.magnitude)
@@ -19,7 +19,7 @@ struct DecimalDigits {
       + "\(abs(exponent))"
   }
 
-  /// Returns nil for a finite number.
+  /// Returns the text for NaN or an infinity, or nil for a finite number.
   static func nonFiniteText(for number: Double) -> String? {
     number.isFinite ? nil : number.isNaN ? "NaN" : number < 0 ? "-Inf" : "+Inf"
   }
@@ -34,12 +34,12 @@ struct DecimalDigits {
     trim()
   }
 
-  /// Takes all digits, of which a double has up to 767.
+  /// Computes all digits exactly. A double has up to 767.
   init(exactly number: Double) {
     let significand = number.significandBitPattern | (number.isNormal ? 1 << 52 : 0)
     let exponent = max(1, Int(number.exponentBitPattern)) - 1075
     digits = "\(significand)".utf8.map { $0 - UInt8(ascii: "0") }
-    // To halve is to take five times, and move the point.
+    // Halving is multiplying by five and moving the decimal point.
     for _ in 0..<abs(exponent) {
       var carry: UInt8 = 0
       for index in digits.indices.reversed() {
@@ -52,7 +52,7 @@ struct DecimalDigits {
     trim()
   }
 
-  /// Returns the number with so many digits behind the point.
+  /// Returns the number with the given count of digits after the decimal point.
   func text(precision: Int) -> String {
     let rounded = rounded(to: point + precision)
     func digit(_ index: Int) -> String {
@@ -63,7 +63,7 @@ struct DecimalDigits {
       + (0..<precision).map { digit(rounded.point + $0) }.joined()
   }
 
-  /// Returns a number with one digit before the point, and the power of ten that belongs to it.
+  /// Returns the mantissa, with one digit before the decimal point, and the exponent.
   func scientific(precision: Int) -> (mantissa: String, exponent: Int) {
     var mantissa = rounded(to: precision + 1)
     let exponent = mantissa.point - 1
@@ -71,7 +71,7 @@ struct DecimalDigits {
     return (mantissa.text(precision: precision), exponent)
   }
 
-  /// Keeps so many digits. A half goes to the even one.
+  /// Rounds to the given count of digits. Ties round to even.
   private func rounded(to count: Int) -> DecimalDigits {
     guard count < digits.count else { return self }
     var result = self

@@ -1,23 +1,23 @@
 import Base
 
-/// A moment of the years 1 to 9999.
+/// A point in time in the years 1 to 9999.
 public struct Timestamp: Sendable {
-  /// They count from the start of 1970 in UTC.
+  /// The nanoseconds since the Unix epoch.
   public let nanoseconds: Int128
-  /// The seconds east of UTC with which it was written. Only its text has them.
+  /// The UTC offset in seconds with which the timestamp was written. It affects only formatting.
   let offset: Int64
 
   static let second: Int128 = 1_000_000_000
   private static let range = -62_135_596_800 * second..<253_402_300_800 * second
 
-  /// Fails outside those years.
+  /// Returns nil if the time is out of range.
   init?(nanoseconds: Int128, offset: Int64 = 0) {
     guard Self.range.contains(nanoseconds) else { return nil }
     self.nanoseconds = nanoseconds
     self.offset = offset
   }
 
-  /// Reads RFC 3339's form. Digits behind the nanoseconds are dropped.
+  /// Parses an RFC 3339 timestamp. Digits beyond nanoseconds are dropped.
   public init?(_ text: String) {
     let zone = text.hasSuffix("Z") ? "Z" : String(text.suffix(6))
     let fraction = text.dropFirst(19).dropLast(zone.count)
@@ -35,7 +35,7 @@ public struct Timestamp: Sendable {
       nanoseconds: Int128(time.milliseconds / 1000 - offset) * Self.second + part, offset: offset)
   }
 
-  /// Reads `+02:00` as seconds east of UTC.
+  /// Parses an offset such as `+02:00` into seconds east of UTC.
   static func offset(of zone: String) -> Int64? {
     let parts = zone.dropFirst().split(byte: ":").map { $0.count == 2 ? UInt8($0) : nil }
     guard zone.count == 6, zone.first == "+" || zone.first == "-", parts.count == 2,
@@ -61,7 +61,7 @@ public struct Timestamp: Sendable {
     return local + Self.fraction(subsecondNanoseconds) + (offset == 0 ? "Z" : zone)
   }
 
-  /// Returns a point and the digits behind it, or nothing for 0.
+  /// Returns the decimal point and the fractional digits, or an empty string for 0.
   static func fraction(_ nanoseconds: UInt64) -> String {
     var digits = "\(1_000_000_000 + nanoseconds)".dropFirst()
     while digits.last == "0" { digits.removeLast() }

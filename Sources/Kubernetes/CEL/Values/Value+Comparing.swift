@@ -1,7 +1,8 @@
 import Base
 
 extension Value {
-  /// This is `==`. Numbers are compared by their values, and other types that differ are unequal.
+  /// Implements `==`. Numbers are compared by value across types; other values of different types
+  /// are unequal.
   public func equals(_ other: Value) -> Bool {
     switch (self, other) {
     case (.null, .null), (.optional(nil), .optional(nil)): true
@@ -16,7 +17,7 @@ extension Value {
     }
   }
 
-  /// Returns -1, 0 or 1; nil for values that have no order, as NaN has none.
+  /// Returns -1, 0 or 1, or nil for values that are unordered, such as NaN.
   func order(relativeTo other: Value) -> Int? {
     func order<Side: Comparable>(_ left: Side, _ right: Side) -> Int? {
       left < right ? -1 : left > right ? 1 : left == right ? 0 : nil
@@ -28,7 +29,7 @@ extension Value {
     case (.duration(let left), .duration(let right)): return order(left, right)
     case (.timestamp(let left), .timestamp(let right)):
       return order(left.nanoseconds, right.nanoseconds)
-    // Beside a double, a whole number counts as the nearest double.
+    // An integer is converted to the nearest double for comparison with a double.
     case (.double(let left), _): return other.approximation.flatMap { order(left, $0) }
     case (_, .double(let right)): return approximation.flatMap { order($0, right) }
     default:
@@ -37,7 +38,7 @@ extension Value {
     }
   }
 
-  /// Nil for what is no number, or has a fraction.
+  /// The value as an integer, or nil if it is not a number or has a fraction.
   var integerValue: Int128? {
     switch self {
     case .int(let number): Int128(number)

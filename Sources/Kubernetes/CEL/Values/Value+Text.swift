@@ -1,7 +1,7 @@
 import Base
 
 extension Value {
-  /// This is what `%s` makes of it.
+  /// The value as `%s` formats it.
   public var plainText: String {
     switch self {
     case .null: "null"
@@ -25,7 +25,7 @@ extension Value {
     }
   }
 
-  /// Within a list or a map, texts and times are written as an expression would have them.
+  /// The text of the value inside a list or a map, where strings and times use expression syntax.
   private var elementText: String {
     switch self {
     case .string(let text): Self.quoted(text)

@@ -1,14 +1,14 @@
 public import Base
 public import JSON
 
-/// A value of CEL is the content of a variable, or the result of an expression or of a part of one.
+/// A CEL value: the content of a variable, or the result of an expression or subexpression.
 public indirect enum Value: Sendable {
   case null
   case bool(Bool)
   case int(Int64)
   case uint(UInt64)
   case double(Double)
-  /// It is UTF-8. Swift's own strings would count two spellings of one letter as equal.
+  /// A string, as UTF-8. Swift's `String` would treat canonically equivalent sequences as equal.
   case string(Bytes)
   case bytes(Bytes)
   case duration(nanoseconds: Int64)
@@ -38,7 +38,7 @@ public indirect enum Value: Sendable {
     }
   }
 
-  /// Its type, without those of its parts.
+  /// The type of the value, with `dyn` for its element types.
   var shallowType: CELType {
     switch self {
     case .null: .null
@@ -58,7 +58,7 @@ public indirect enum Value: Sendable {
     }
   }
 
-  /// `type()` gives this name.
+  /// The name that `type()` returns.
   public var typeName: String {
     switch self {
     case .null: "null_type"
@@ -71,7 +71,8 @@ public indirect enum Value: Sendable {
     }
   }
 
-  /// Costs go by this: the bytes of a text, and the values within a list or a map at any depth.
+  /// The size used for costs: the bytes of a string, or the number of values in a list or a map at
+  /// any depth.
   var size: Double {
     switch self {
     case .string(let bytes), .bytes(let bytes): Double(bytes.count)
@@ -92,7 +93,7 @@ public indirect enum Value: Sendable {
     }
   }
 
-  /// What it adds to the extent of a list or a map that holds it.
+  /// The amount that this value adds to the size of a list or a map that contains it.
   var sizeAsElement: Double {
     switch self {
     case .string(let bytes), .bytes(let bytes): Double(1 + bytes.count / 100)
@@ -102,7 +103,7 @@ public indirect enum Value: Sendable {
   }
 }
 
-/// A library's own kind of value.
+/// A value of a type that a library defines.
 public protocol OpaqueValue: Sendable, Equatable {
   static var typeName: String { get }
 }
@@ -120,10 +121,10 @@ public struct ValueList: Sendable {
   let depth: Int
   let kind: Kind
 
-  /// The kind is a schema's `x-kubernetes-list-type`. It changes what `==` and `+` do.
+  /// A schema's `x-kubernetes-list-type`. It changes the behavior of `==` and `+`.
   public enum Kind: Sendable, Equatable {
     case atomic, set
-    /// Each item is a map, and its values at these keys tell it from the others.
+    /// Each item is a map that is identified by its values for these keys.
     case map(keys: [String])
   }
 
@@ -144,7 +145,7 @@ public struct ValueMap: Sendable {
   /// The value of every key that has no entry.
   public var fallback: Value?
 
-  /// Numbers of different types are one key where they are equal.
+  /// Equal numbers of different types are the same key.
   private enum Key: Hashable {
     case bool(Bool)
     case number(Int128)
@@ -161,7 +162,7 @@ public struct ValueMap: Sendable {
     }
   }
 
-  /// Of two fields with one name the first counts.
+  /// If two fields have the same name, the first one wins.
   public init(fields: [(name: String, value: Value)] = []) {
     for (name, value) in fields where indices[.string(Bytes(name))] == nil {
       append(.string(Bytes(name)), Value(name), value)

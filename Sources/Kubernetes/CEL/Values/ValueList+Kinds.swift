@@ -1,15 +1,15 @@
 import Base
 
 extension ValueList {
-  /// The order of the items counts only where this list, the left operand, is atomic.
+  /// Item order matters only if this list, the left operand, is atomic.
   func equals(_ other: ValueList) -> Bool {
     guard items.count == other.items.count else { return false }
     if zip(items, other.items).allSatisfy({ $0.equals($1) }) { return true }
     return kind != .atomic && Set(items.map(Identity.init)) == Set(other.items.map(Identity.init))
   }
 
-  /// Returns the result of `+`. In a set or a map list, an item of the right operand takes the
-  /// place of its counterpart, and is appended only where it has none.
+  /// Returns the result of `+`. In a set or a map list, an item of the right operand replaces the
+  /// matching item, and is appended only if there is none.
   func joined(with other: [Value]) -> ValueList {
     guard kind != .atomic else { return ValueList(items + other) }
     var all = items
@@ -28,8 +28,9 @@ extension ValueList {
   }
 }
 
-/// Values that CEL finds equal have the same identity, so sets are compared in linear time. No
-/// schema puts an optional or an opaque value into a list; their texts stand for them.
+/// A hashable form of a value that is equal for values that are equal in CEL, so that sets are
+/// compared in linear time. No schema puts optional or opaque values in a list; they are
+/// represented by their text.
 private indirect enum Identity: Hashable {
   case integer(Int128, type: String)
   case text(Bytes, type: String)

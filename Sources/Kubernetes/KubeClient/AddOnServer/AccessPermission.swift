@@ -25,7 +25,7 @@ public struct AccessPermission: Hashable, Sendable, CustomStringConvertible {
     "\(verb) \(resource)\(group.isEmpty ? "" : ".")\(group) in the namespace \(namespace)"
   }
 
-  /// Returns the spec of a SubjectAccessReview for a user as a TokenReview describes it.
+  /// Returns the spec of a SubjectAccessReview for the user from a TokenReview.
   func reviewSpec(forUser user: JSONValue) -> JSONValue {
     let parts = resource.split(byte: "/").map { JSONValue.string(String($0)) }
     return [

@@ -3,19 +3,20 @@ public import HTTP
 public import JSON
 public import Transport
 
-/// A request that has passed a `AddOnServer`, and the way to answer it on the loop's thread.
+/// A request that an `AddOnServer` has authorized. Respond to it on the loop's thread.
 ///
-/// Anything that is sent after the client has left is dropped.
+/// Anything that is sent after the client has disconnected is dropped.
 public final class AddOnCall {
   public let request: HTTPRequest
-  /// The token belongs to this user. The name is empty if the request needed no rights.
+  /// The authenticated user's name. It is empty if the request needed no permissions.
   public internal(set) var user = ""
-  /// This runs if the client leaves, falls behind or loses its rights before the answer is whole.
+  /// Called if the client disconnects, falls behind or loses its permissions before the response is
+  /// complete.
   public var onClose: (() -> Void)?
   let stream: HTTPStreamID
   private unowned let owner: AddOnServer
 
-  /// The reader of a stream is cut off when it is further behind than this.
+  /// A stream is aborted if its client falls further behind than this.
   private static let unsentBytesMax = 8 << 20
 
   init(_ request: HTTPRequest, on stream: HTTPStreamID, owner: AddOnServer) {
@@ -35,7 +36,7 @@ public final class AddOnCall {
     respond(status, fields, body: Bytes(json.text()))
   }
 
-  /// Begins an answer of status 200, whose body follows by `send` and `end`.
+  /// Starts a response with status 200. Write its body with `send` and `end`.
   public func startStream(_ fields: HeaderFields) {
     owner.server?.sendHead(.ok, fields, on: stream)
     owner.scheduleReauthorization(stream)

@@ -7,12 +7,13 @@ import KubeClientCore
 public import Linux
 public import Transport
 
-/// The API that an add-on serves behind a `AddOnServer`. It is called on the loop's thread.
+/// The API that an add-on serves through an `AddOnServer`. It is called on the loop's thread.
 public protocol AddOnService: AnyObject {
-  /// Returns the rights that the request needs. A request that needs none needs no token either.
+  /// Returns the permissions that the request needs. A request that needs none needs no token
+  /// either.
   func permissions(for request: HTTPRequest) -> [AccessPermission]
 
-  /// Answers a call whose user has these rights, at once or later.
+  /// Handles an authorized call. It may respond immediately or later.
   func serve(_ call: AddOnCall)
 }
 
@@ -24,7 +25,7 @@ public final class AddOnServer: HTTPServerDelegate {
   private let loop: EventLoop
   private var calls: [HTTPStreamID: AddOnCall] = [:]
 
-  /// An address cannot be listened at.
+  /// The server cannot listen on an address.
   struct ListenFailure: Error, CustomStringConvertible {
     let address: SocketAddress
     let reason: Errno
@@ -32,7 +33,8 @@ public final class AddOnServer: HTTPServerDelegate {
     var description: String { "cannot listen on \(address): \(reason)" }
   }
 
-  /// Listens at once. `serving.crt` and `serving.key` in the folder are read again when renewed.
+  /// Starts listening. `serving.crt` and `serving.key` in the directory are reloaded when they are
+  /// renewed.
   public init(
     to service: any AddOnService, at addresses: [SocketAddress],
     certificateDirectory directory: String,
@@ -66,7 +68,8 @@ public final class AddOnServer: HTTPServerDelegate {
         service.serve(call)
       case .failure(let failure):
         let status = StatusCode(rawValue: UInt16(failure.status ?? 503))
-        // A challenge for Basic would make a browser keep the token, and send it for other sites.
+        // A Basic challenge would make a browser store the token and send it with cross-site
+        // requests.
         let fields: HeaderFields = status == .unauthorized ? ["www-authenticate": "Bearer"] : [:]
         call.respond(status, fields, json: ["message": .string(failure.description)])
       }
@@ -74,7 +77,7 @@ public final class AddOnServer: HTTPServerDelegate {
   }
 
   public func requestClosed(on stream: HTTPStreamID) {
-    // The service may be in the middle of a `send`, so it hears of this in a later turn.
+    // The service may be in the middle of a `send`, so notify it in a later loop iteration.
     guard let onClose = calls.removeValue(forKey: stream)?.onClose.take() else { return }
     loop.schedule(after: .zero, onClose)
   }
@@ -86,7 +89,8 @@ public final class AddOnServer: HTTPServerDelegate {
     server?.reset(stream, .cancel)
   }
 
-  /// Cuts a stream off once its token is refused. It outlasts an API server that does not answer.
+  /// Periodically rechecks a stream's token, and aborts the stream if it is rejected. The stream
+  /// stays open if the API server does not respond.
   func scheduleReauthorization(_ stream: HTTPStreamID) {
     loop.schedule(after: TokenReviewer.cacheTTL) { [self] in
       guard let call = calls[stream] else { return }
@@ -97,7 +101,7 @@ public final class AddOnServer: HTTPServerDelegate {
     }
   }
 
-  /// The verdict is dropped if the client leaves before it is known.
+  /// Authorizes a call. The result is dropped if the client disconnects first.
   private func check(
     _ call: AddOnCall, then completion: @escaping (TokenReviewer.ReviewResult) -> Void
   ) {

@@ -4,14 +4,16 @@ public import HTTP
 import JSON
 public import KubeClientCore
 
-/// Asks the API server whose a token is and what its user may do.
+/// Authenticates and authorizes tokens with the API server.
 ///
-/// Only a yes is remembered, so a new right counts at once and wrong tokens take up no memory.
+/// Only successes are cached, so a new permission takes effect immediately and invalid tokens use
+/// no memory.
 public final class TokenReviewer {
-  /// This is the user's name. A failure has the status 401 or 403, or none if nothing is known.
+  /// The user's name, or a failure with status 401 or 403, or with no status if the review could
+  /// not be performed.
   public typealias ReviewResult = Result<String, APIFailure>
 
-  /// A token or a right that was taken away still counts for this long.
+  /// A revoked token or permission stays valid for at most this long.
   static let cacheTTL = Duration.seconds(10)
   private static let openReviewsMax = 256
 

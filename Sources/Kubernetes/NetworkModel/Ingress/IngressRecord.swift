@@ -4,7 +4,7 @@ public import JSON
 /// The data that a node needs to serve one Ingress, Gateway or route. Rules and certificates share
 /// one value, so that a node never has a new rule without its certificate.
 public struct IngressRecord: Hashable, Sendable {
-  /// The revision at which the Ingress was created. The older one keeps what two of them claim.
+  /// The revision at which the Ingress was created. The older Ingress wins a conflict.
   public var createRevision: Int64
   public var routes: [IngressRoute]
   public var certificates: [Certificate] = []
@@ -14,12 +14,12 @@ public struct IngressRecord: Hashable, Sendable {
   /// The listeners of a Gateway.
   public var listeners: [IngressListener] = []
 
-  /// The contents of a TLS Secret, and the hosts that it is shown for.
+  /// The contents of a TLS Secret, and the hosts that it is served for.
   public struct Certificate: Hashable, Sendable {
     public let secret: String
-    /// An empty name stands for all hosts that have no certificate of their own.
+    /// The hosts. An empty name matches all hosts that have no certificate of their own.
     public var hosts: [String]
-    /// The chain and the key are in Base64, as the Secret has them.
+    /// The certificate chain. Like the key, it is in Base64, as in the Secret.
     public let chain: String
     /// Nil for a bundle of CA certificates.
     public let key: String?
@@ -76,7 +76,7 @@ public struct IngressRecord: Hashable, Sendable {
     return (kind, namespace(ofName: name), String(object))
   }
 
-  /// Reads a stored record, and leaves out its invalid parts.
+  /// Parses a stored record, and skips its invalid parts.
   public init(_ json: JSONValue) {
     createRevision = json["seniority"]?.int64 ?? .max
     routes = (json.list("routes") + json.list("filteredRoutes")).compactMap(IngressRoute.init)

@@ -1,20 +1,20 @@
 import Base
 public import JSON
 
-/// A node's account of the Ingresses that it was given. Its key has no lease, because haproxy goes
-/// on serving while the proxy is away.
+/// A node's status for the Ingresses assigned to it. Its key has no lease, because haproxy keeps
+/// serving while the proxy is down.
 public struct IngressReport: Equatable, Sendable {
-  /// The node has acted on all of its records up to this revision.
+  /// The revision up to which the node has processed all of its records.
   public var revision: Int64
-  /// The reason why haproxy does not run as the records say; nil while it does.
+  /// The reason that haproxy is not serving the records, or nil if it is.
   public var failure: String?
-  /// The parts that were left out, by the names of their records.
+  /// The parts that were skipped, by record name.
   public var faults: [String: [IngressFault]] = [:]
 
   /// Whether the node understands filters and Gateway routes. Earlier releases do not.
   public private(set) var supportsFilters = true
 
-  /// These bounds keep a report well below the size of a value in the store.
+  /// These limits keep a report well below the store's maximum value size.
   private static let recordsMax = 300
   private static let faultsMax = 3
 
@@ -49,7 +49,7 @@ public struct IngressReport: Equatable, Sendable {
   }
 }
 
-/// Something that is wrong with an Ingress. Its owner learns of it by an event.
+/// A problem with an Ingress, which is reported to its owner as an Event.
 public struct IngressFault: Error, Hashable, Sendable {
   public let reason: Reason
   public let message: String

@@ -24,7 +24,7 @@ public struct IngressRoute: Hashable, Sendable {
   public var isStringPrefix = false
   /// Whether the rule is literal, although its Ingress uses regular expressions.
   public var isLiteralAmongPatterns = false
-  /// Whether the route takes all requests for its host, in place of rules that are too large.
+  /// Whether the route captures all requests for its host, in place of rules that are too large.
   public var blocksHost = false
 
   public enum Match: Hashable, Sendable {

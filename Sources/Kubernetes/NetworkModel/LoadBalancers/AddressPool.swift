@@ -4,14 +4,14 @@ public import Base
 public struct AddressPool: Equatable, Sendable {
   private var spans: [ClosedRange<IPAddress>] = []
 
-  /// The reason why a text names no pool.
+  /// An error in the text of an address pool.
   public struct ParseError: Error, Equatable, CustomStringConvertible {
     public let description: String
   }
 
   public init() {}
 
-  /// Reads prefixes, spans and single addresses of both families, with commas between them.
+  /// Parses a comma-separated list of CIDRs, ranges and single addresses of both families.
   public init(parsing text: String) throws(ParseError) {
     for part in text.split(whereSeparator: { $0 == "," || $0 == " " }) {
       guard let span = Self.span(String(part)) else {
@@ -22,7 +22,8 @@ public struct AddressPool: Equatable, Sendable {
       guard span.lowerBound.isUnicast, span.upperBound.isUnicast else {
         throw ParseError(description: "\(part) includes addresses that are not unicast addresses")
       }
-      // Whoever writes 192.0.2.200/24 hardly means the whole network with its router.
+      // A value such as 192.0.2.200/24 is unlikely to mean the entire network, including its
+      // router.
       if let range = IPRange(String(part)),
         IPAddress(String(part.prefix { $0 != "/" })) != range.first
       {
@@ -54,8 +55,8 @@ public struct AddressPool: Equatable, Sendable {
     spans.contains { $0.overlaps(range.first...range.last) }
   }
 
-  /// Finds a free address in the first span that has one. The search begins at a place that `seed`
-  /// chooses, so that Services which come together seldom reach for the same address.
+  /// Returns a free address from the first range that has one. `seed` selects the starting
+  /// position, so that Services created at the same time rarely pick the same address.
   public func pick(_ family: IPFamily, seed: UInt32, isFree: (IPAddress) -> Bool) -> IPAddress? {
     for span in spans where span.lowerBound.family == family {
       let count = span.upperBound.bits - span.lowerBound.bits + 1
@@ -69,7 +70,7 @@ public struct AddressPool: Equatable, Sendable {
 }
 
 extension IPAddress {
-  /// Such an address mostly stands for a network, for all of its hosts, or for its routers.
+  /// Whether the address is typically a network, broadcast or router anycast address.
   fileprivate var looksReserved: Bool {
     switch self {
     case .v4(let address): [0, 255].contains(address.bits & 255)

@@ -2,16 +2,17 @@ public import Base
 public import JSON
 public import Objects
 
-/// The value of `/network/balancers/<address>`. It gives an address of the pool to one Service, and
-/// says which nodes announce it.
+/// The value of `/network/balancers/<address>`. It assigns a pool address to one Service, and lists
+/// the nodes that announce it.
 public struct BalancerRecord: Hashable, Sendable {
   public let service: ServiceName
-  /// The first node announces the address. The others watch it, and step in if it falls silent.
+  /// The first node announces the address. The others are standbys that take over if its heartbeats
+  /// stop.
   public private(set) var nodes: [String]
-  /// It grows whenever another node becomes the first, so that an outdated record can be told.
+  /// Incremented whenever the first node changes, so that an outdated record can be detected.
   public private(set) var term: Int64
 
-  /// With three, a node that hears nobody can tell that the fault is most likely its own.
+  /// With three nodes, a node that receives no heartbeats can infer that it is the one that failed.
   public static let nodesMax = 3
   public static let prefix = Bytes("/network/balancers/")
 
@@ -21,18 +22,18 @@ public struct BalancerRecord: Hashable, Sendable {
     self.term = term
   }
 
-  /// Returns the address that a key of the store is about, or nil for a key of another kind.
+  /// Returns the address in a store key, or nil for a key of another kind.
   public static func address(in key: Bytes) -> IPAddress? {
     key.hasPrefix(prefix) ? IPAddress(key.dropFirst(prefix.count).text) : nil
   }
 
-  /// Chooses the nodes among those that could announce the address, given with their reports.
+  /// Selects the nodes from the candidates that can announce the address, given with their reports.
   ///
-  /// A move breaks open connections, so the first node changes only if it is no longer among them,
-  /// or if another has stepped in for it. An address never goes back by itself.
+  /// Moving an address breaks open connections, so the first node changes only if it is no longer a
+  /// candidate or another node has taken over. There is no automatic failback.
   public mutating func selectNodes(_ address: IPAddress, among candidates: [String: BalancerReport])
   {
-    // Each address ranks the nodes in its own way, which spreads the addresses over them.
+    // Each address ranks the nodes differently, which spreads the addresses across them.
     let unlisted = candidates.keys.filter { !nodes.contains($0) }.map { node in
       var random = PRNG(seed: UInt64(CRC32C.checksum(Bytes("\(address) \(node)"))))
       return (rank: random.next(), node: node)
@@ -48,7 +49,7 @@ public struct BalancerRecord: Hashable, Sendable {
 }
 
 extension BalancerRecord {
-  /// Returns nil for a value that is no record.
+  /// Returns nil if the value is not a valid record.
   public init?(_ json: JSONObject) {
     guard let namespace = json["namespace"]?.string, !namespace.isEmpty,
       let name = json["name"]?.string, let term = json["term"]?.int64, (0 ..< .max).contains(term)

@@ -4,9 +4,9 @@ public import JSON
 /// The value of `/nodes/<node>/actual/balancer`. The key is leased, and a node keeps it only while
 /// the cluster has addresses to announce.
 public struct BalancerReport: Equatable, Sendable {
-  /// The node can announce the addresses of these networks.
+  /// The networks in which the node can announce addresses.
   public var networks: [IPRange]
-  /// The addresses that it announces, each with the term in which it began to.
+  /// The addresses that the node announces, each with the term in which it acquired the address.
   public var held: [IPAddress: Int64]
   /// The IP families for which the node has an established BGP session.
   public var bgpFamilies: Set<IPFamily> = []
@@ -18,7 +18,7 @@ public struct BalancerReport: Equatable, Sendable {
 
   public static func key(_ node: String) -> Bytes { Bytes("/nodes/\(node)/actual/balancer") }
 
-  /// Reads a stored report. Members that make no sense count as absent.
+  /// Parses a stored report. Invalid members are ignored.
   public init(_ json: JSONObject) {
     self.init(networks: (json["networks"]?.array ?? []).compactMap { IPRange($0.string ?? "") })
     for member in json["held"]?.object?.members ?? [] {

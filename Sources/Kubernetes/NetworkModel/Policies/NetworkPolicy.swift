@@ -4,12 +4,12 @@ public import Objects
 
 /// The connections that a networking.k8s.io/v1 NetworkPolicy allows.
 ///
-/// Policies only add: a pod that any of them isolates in a direction takes what any of their rules
-/// allows. So a part that cannot be read allows nothing.
+/// Policies are additive: a pod that any policy isolates in a direction accepts whatever any of
+/// their rules allows. A part that cannot be parsed therefore allows nothing.
 public struct NetworkPolicy: Equatable, Sendable {
   public let namespace: String
   public let name: String
-  /// The policy holds for these pods of its namespace.
+  /// The selector for the pods in the namespace to which the policy applies.
   public let subjects: LabelSelector
   private let ingress: [Rule]?
   private let egress: [Rule]?
@@ -21,9 +21,9 @@ public struct NetworkPolicy: Equatable, Sendable {
 
   /// A rule allows the connections that have one of its peers and one of its ports.
   public struct Rule: Equatable, Sendable {
-    /// It is nil where the rule allows every peer.
+    /// The allowed peers, or nil if the rule allows every peer.
     public let peers: [Peer]?
-    /// It is nil where the rule allows every port, and also protocols that have no ports.
+    /// The allowed ports, or nil if the rule allows every port and also protocols without ports.
     public let ports: [Port]?
   }
 
@@ -34,7 +34,7 @@ public struct NetworkPolicy: Equatable, Sendable {
 
   public enum Port: Hashable, Sendable {
     case numbered(IPProtocol, ClosedRange<UInt16>)
-    /// The pod that is connected to says which number the name has.
+    /// A named port, which the destination pod resolves to a number.
     case named(IPProtocol, String)
   }
 
@@ -86,7 +86,7 @@ public struct PolicyPodSelector: Hashable, Sendable {
     self.pods = pods ?? .everything
   }
 
-  /// `labels` are those of the pod's namespace, or nil while these are not known.
+  /// `labels` are the labels of the pod's namespace, or nil if they are not known yet.
   public func contains(_ pod: PolicyPod, namespaceLabels labels: [String: String]?) -> Bool {
     let isInside =
       switch namespaces {
@@ -97,7 +97,7 @@ public struct PolicyPodSelector: Hashable, Sendable {
   }
 }
 
-// MARK: - Reading
+// MARK: - Parsing
 
 extension NetworkPolicy.Rule {
   fileprivate init(peers: [JSONValue], ports: [JSONValue], in namespace: String) {
@@ -141,7 +141,7 @@ extension NetworkPolicy.Port {
 }
 
 extension LabelSelector {
-  /// Returns nil for an absent selector. One that cannot be read selects nothing.
+  /// Returns nil for a missing selector. An invalid selector selects nothing.
   fileprivate init?(lenient json: JSONValue?) {
     guard let json, !json.isNull else { return nil }
     self = (try? Self(json: json)) ?? .nothing

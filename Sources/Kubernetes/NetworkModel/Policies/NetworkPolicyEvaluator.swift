@@ -1,8 +1,8 @@
 public import Base
 
-/// Tells whether policies allow a connection, and which of them decide that.
+/// Determines whether network policies allow a connection, and which policies are responsible.
 ///
-/// It reads the policies as Kubernetes documents them, and knows nothing of the kernel's rules.
+/// It implements the semantics that Kubernetes documents, independently of the nftables rules.
 public struct NetworkPolicyEvaluator: Sendable {
   private let policies: [NetworkPolicy]
   private let namespaces: [String: [String: String]]
@@ -12,7 +12,7 @@ public struct NetworkPolicyEvaluator: Sendable {
     let address: IPAddress
     let pod: PolicyPod?
 
-    /// `pod` is the one that has the address, if any has.
+    /// `pod` is the pod that has the address, if any.
     public init(_ address: IPAddress, of pod: PolicyPod? = nil) {
       self.address = address
       self.pod = pod
@@ -33,7 +33,7 @@ public struct NetworkPolicyEvaluator: Sendable {
     self.namespaces = namespaces
   }
 
-  /// Judges a connection as it leaves its client, or as it enters its server.
+  /// Evaluates a connection as egress from its client, or as ingress to its server.
   public func evaluate(
     _ direction: NetworkPolicy.Direction, from client: ConnectionEnd, to server: ConnectionEnd,
     _ transport: IPProtocol, port: UInt16

@@ -2,12 +2,12 @@ public import Base
 public import JSON
 import Objects
 
-/// All that network policies need to know of a pod.
+/// The fields of a pod that network policies use.
 public struct PolicyPod: Equatable, Sendable {
   public let namespace: String
   public let addresses: [IPAddress]
   public let labels: [String: String]
-  /// These are the ports of its containers that have names.
+  /// The named ports of the pod's containers.
   public let ports: [NamedPort]
 
   public init(
@@ -29,8 +29,8 @@ public struct PolicyPod: Equatable, Sendable {
       labels: (meta?["labels"]).labels, ports: ports.compactMap(Self.namedPort))
   }
 
-  /// Reads a core/v1 Pod with its status. Returns nil for one that has no address of its own, or
-  /// has ended and so given its address back.
+  /// Reads a core/v1 Pod with its status. Returns nil if the pod has no IP of its own, or has
+  /// terminated and released it.
   public init?(_ pod: JSONObject) {
     guard let status = pod["status"], status["podIP"] != status["hostIP"],
       pod["spec"]?["hostNetwork"] != true, status["phase"] != "Succeeded",
@@ -48,8 +48,8 @@ public struct PolicyPod: Equatable, Sendable {
     return Set(texts.compactMap { $0?.string.flatMap { IPAddress($0) } }).sorted()
   }
 
-  /// A node's name server is no pod. Policies that were written for Kubernetes allow it as the pods
-  /// of CoreDNS, so it counts as one of these.
+  /// Returns a synthetic pod for a node's DNS server. Policies written for Kubernetes allow DNS by
+  /// selecting the CoreDNS pods, so it has their namespace and labels.
   public static func nameServer(at addresses: [IPAddress]) -> PolicyPod {
     PolicyPod(
       namespace: "kube-system", addresses: addresses, labels: ["k8s-app": "kube-dns"],
@@ -67,7 +67,7 @@ public struct PolicyPod: Equatable, Sendable {
     return NamedPort(name: name, transport: transport, number: number)
   }
 
-  // MARK: - In the store
+  // MARK: - Store encoding
 
   /// Reads the value of a `PolicyKey.pod`. Returns nil if it has no address.
   public init?(record: JSONObject, namespace: String) {
@@ -78,7 +78,7 @@ public struct PolicyPod: Equatable, Sendable {
       ports: record["ports"].list.compactMap(Self.namedPort))
   }
 
-  /// Equal pods give equal values.
+  /// The stored form. Equal pods produce equal values.
   public var record: JSONObject {
     var record = JSONObject()
     record["addresses"] = .array(addresses.map { .string($0.description) })

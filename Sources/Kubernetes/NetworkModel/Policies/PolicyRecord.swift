@@ -1,7 +1,7 @@
 public import JSON
 public import Objects
 
-/// The meaning of one key under `/network/policy/` and its value, which is nil if the key is gone.
+/// A decoded key under `/network/policy/` and its value, which is nil if the key was deleted.
 public enum PolicyRecord: Equatable, Sendable {
   case policy(namespace: String, name: String, NetworkPolicy?)
   case pod(namespace: String, name: String, PolicyPod?)

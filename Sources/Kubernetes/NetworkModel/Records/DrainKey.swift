@@ -1,9 +1,10 @@
 public import Base
 
-/// The key `/network/drains/<pod's uid>` stands while a deleted pod waits for the proxies.
+/// The key `/network/drains/<pod's uid>`, which exists while a deleted pod waits for the proxies.
 ///
-/// It is written after the records that take the pod out of its Services. So a proxy whose kernel
-/// holds everything up to this key has dropped the pod, and says so in its `ProxyReport`.
+/// It is written after the records that remove the pod from its Services. A proxy that has applied
+/// all changes up to this key has therefore dropped the pod, and acknowledges that in its
+/// `ProxyReport`.
 public enum DrainKey {
   public static let prefix = Bytes("/network/drains/")
 }

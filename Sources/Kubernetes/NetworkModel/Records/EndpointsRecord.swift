@@ -1,7 +1,7 @@
 public import Base
 public import JSON
 
-/// All that proxies and name servers need to know of an EndpointSlice.
+/// The fields of an EndpointSlice that proxies and DNS servers use.
 public struct EndpointsRecord: Hashable, Sendable {
   /// Every endpoint of the slice listens on all of these ports.
   public var ports: [NamedPort]
@@ -9,7 +9,7 @@ public struct EndpointsRecord: Hashable, Sendable {
 
   /// The label by which a slice names its Service.
   public static let serviceLabel = "kubernetes.io/service-name"
-  /// This annotation of a slice names the group of each endpoint, in order and between commas.
+  /// The slice annotation that lists the group of each endpoint, in order and separated by commas.
   public static let groupsAnnotation = "keelson.dev/endpoint-groups"
 
   public struct Endpoint: Hashable, Sendable {
@@ -18,7 +18,7 @@ public struct EndpointsRecord: Hashable, Sendable {
     public var node: String?
     public var zone: String?
     public var hostname: String?
-    /// The pod's value of the label that the Service's `TrafficWeights` name.
+    /// The pod's value for the label in the Service's `TrafficWeights`.
     public var group: String?
 
     public init(
@@ -33,11 +33,13 @@ public struct EndpointsRecord: Hashable, Sendable {
     }
   }
 
-  /// An endpoint that is in neither state gets no traffic and no name, so no record lists it.
+  /// The state of an endpoint. An endpoint in neither state gets no traffic and no DNS name, so it
+  /// is omitted from the record.
   public enum State: UInt8, Sendable {
-    /// With `publishNotReadyAddresses`, the slice calls every pod ready.
+    /// With `publishNotReadyAddresses`, the slice marks every pod as ready.
     case ready = 0
-    /// The endpoint still serves. It has no name, and gets traffic only if no other is ready.
+    /// The endpoint is still serving. It has no DNS name, and gets traffic only if no endpoint is
+    /// ready.
     case terminating = 1
   }
 
@@ -47,7 +49,7 @@ public struct EndpointsRecord: Hashable, Sendable {
   }
 }
 
-// MARK: - From the API's object
+// MARK: - Conversion from the API object
 
 extension EndpointsRecord {
   /// Reads a discovery/v1 EndpointSlice. Missing fields get the API's defaults.
@@ -70,7 +72,7 @@ extension EndpointsRecord.Endpoint {
     let conditions = json["conditions"]
     let isReady = conditions?["ready"] != false
     guard isReady || conditions?["serving"] != false && conditions?["terminating"] == true,
-      // The API gives no meaning to further addresses.
+      // The API defines no meaning for additional addresses.
       let address = json["addresses"]?[0]?.address
     else { return nil }
     self.init(
@@ -79,9 +81,9 @@ extension EndpointsRecord.Endpoint {
   }
 }
 
-// MARK: - In the store
+// MARK: - Store encoding
 
-/// The groups stand behind the fields that every release reads, and only if there are any.
+/// The groups, if there are any, follow the fields that every release reads.
 extension EndpointsRecord: RecordField {
   init(from reader: inout RecordReader) throws(RecordError) {
     ports = try reader.read()

@@ -1,7 +1,7 @@
 public import Base
 import JSON
 
-/// A port of a Service or of its endpoints. The two belong together if name and protocol agree.
+/// A port of a Service or of its endpoints. The two are matched by name and protocol.
 public struct NamedPort: Hashable, Sendable {
   /// The name may be empty if there is only one port.
   public var name: String

@@ -27,8 +27,8 @@ public enum NetworkChange: Hashable, Sendable {
     }
   }
 
-  /// Makes the record of an API object. Returns nil for an object that has none: one of another
-  /// kind, one without a name, or an EndpointSlice that names no Service.
+  /// Creates the record for an API object. Returns nil for an object of another kind, an object
+  /// without a name, or an EndpointSlice without a Service label.
   public init?(kind: String, object: JSONObject) {
     let meta = object["metadata"]
     guard let name = meta?["name"]?.nonEmptyString else { return nil }
@@ -55,7 +55,7 @@ public enum NetworkChange: Hashable, Sendable {
     }
   }
 
-  /// The record as the store holds it, or nil for a removal. Equal records give equal bytes.
+  /// The stored form of the record, or nil for a deletion. Equal records produce equal bytes.
   public var value: Bytes? {
     var writer = RecordWriter()
     switch self {

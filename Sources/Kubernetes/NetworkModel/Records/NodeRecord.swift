@@ -1,19 +1,19 @@
 public import Base
 public import JSON
 
-/// All that proxies need to know of a Node.
+/// The fields of a Node that proxies use.
 public struct NodeRecord: Hashable, Sendable {
-  /// The addresses at which other nodes reach it: at most one of each family, IPv4 first.
+  /// The addresses at which other nodes reach this node: at most one of each family, IPv4 first.
   public var addresses: [IPAddress]
-  /// The addresses of its pods: at most one range of each family, IPv4 first.
+  /// The node's pod CIDRs: at most one of each family, IPv4 first.
   public var podRanges: [IPRange]
   public var zone: String?
   /// The ranges of the additional ServiceCIDRs, which the node's proxy has to serve.
   public var serviceRanges: [IPRange] = []
 
   public static let zoneLabel = "topology.kubernetes.io/zone"
-  /// Names the ranges that a node's agent has now, where `spec.podCIDRs` names earlier ones. The
-  /// API allows no change of that field.
+  /// The annotation with the node agent's current pod CIDRs, if they differ from `spec.podCIDRs`,
+  /// which is immutable.
   public static let podRangeAnnotation = "keelson.dev/pod-cidr"
 
   public init(addresses: [IPAddress] = [], podRanges: [IPRange] = [], zone: String? = nil) {

@@ -1,22 +1,23 @@
 public import Base
 public import JSON
 
-/// A node's proxy tells the control plane all that it has to say in this one value. The key is
-/// leased: a proxy counts as alive for as long as its report stands.
+/// The status that a node's proxy reports to the control plane. The key has a lease, and a proxy is
+/// considered alive while its report exists.
 public struct ProxyReport: Equatable, Sendable {
-  /// The back end, as `--proxy-mode` spells it.
+  /// The proxy mode, as a value of `--proxy-mode`.
   public var mode: String
-  /// The reason why the kernel does not hold the table; nil while it does.
+  /// The reason that the kernel is not in sync with the service table, or nil if it is.
   public var failure: String?
-  /// Faults that leave the rest working, such as a node to which no route leads.
+  /// Non-fatal problems, such as a node that has no route.
   public var problems: [String] = []
-  /// The kernel holds everything up to this revision. It moves only when a `DrainKey` asks.
+  /// The revision up to which the kernel has all changes. It advances only when a `DrainKey`
+  /// requests it.
   public private(set) var acknowledged: Int64 = 0
-  /// The number of times that this process has undone somebody else's changes to the kernel.
+  /// The number of times that this process has reverted another program's changes to the kernel.
   public private(set) var repairs: Int64 = 0
   public private(set) var lastDrift: Drift?
 
-  /// One occasion on which the kernel differed from the table.
+  /// One occurrence of a difference between the kernel and the service table.
   public struct Drift: Equatable, Sendable {
     public let differences: Int64
     public let time: WallTime
@@ -39,7 +40,7 @@ public struct ProxyReport: Equatable, Sendable {
 
   // MARK: - JSON
 
-  /// Reads a stored report. Members that make no sense count as absent.
+  /// Parses a stored report. Invalid members are ignored.
   public init(_ json: JSONObject) {
     mode = json["mode"]?.string ?? ""
     failure = json["failure"]?.string

@@ -2,12 +2,12 @@ import Base
 
 // Records are not JSON, because every node decodes all of them whenever its proxy starts.
 //
-// A value is the number of its format, and then the record's fields in order. A number is a varint.
-// A text or a list follows its length, and an optional field follows a 1 or is a single 0. Readers
-// ignore bytes behind the last field, so a later release can add fields there.
+// A value is a format version followed by the record's fields in order. A number is a varint. A
+// string or a list is prefixed with its length. An optional field is a 1 followed by the value, or
+// a single 0. Readers ignore bytes after the last field, so a later release can append fields.
 private let format: UInt64 = 1
 
-/// The reason why a value of the store is no record.
+/// An error in decoding a record from a store value.
 public enum RecordError: Error, Equatable, Sendable, CustomStringConvertible {
   case unknownFormat(UInt64)
   case malformed(offset: Int)
@@ -48,7 +48,7 @@ struct RecordReader {
 
   mutating func read<Field: RecordField>() throws(RecordError) -> Field { try Field(from: &self) }
 
-  /// Tells whether fields follow. An earlier release has written fewer.
+  /// Whether more fields follow. An earlier release writes fewer fields.
   var hasMore: Bool { source.remaining > 0 }
 
   var malformed: RecordError { .malformed(offset: source.offset) }

@@ -1,31 +1,31 @@
 public import Base
 public import JSON
 
-/// All that proxies and name servers need to know of a Service.
+/// The fields of a Service that proxies and DNS servers use.
 public struct ServiceRecord: Hashable, Sendable {
   /// At most one of each family, IPv4 first. Headless and ExternalName Services have none.
   public var clusterIPs: [IPAddress]
   /// The name for which a Service of type ExternalName is an alias.
   public var externalName: String?
   public var ports: [NamedPort]
-  /// The `externalIPs`, and the addresses of a load balancer that sends packets on unchanged.
-  /// Those of IPv4 come first.
+  /// The `externalIPs`, and the IPs of a load balancer that forwards packets unchanged. IPv4
+  /// addresses come first.
   public var externalAddresses: [IPAddress] = []
   /// The addresses of a load balancer that only clients within `sourceRanges` may use.
   public var restrictedAddresses: [IPAddress] = []
   public var sourceRanges: [IPRange] = []
-  /// The port at which each node tells a load balancer whether it has an endpoint of its own.
+  /// The port on which each node reports to a load balancer whether it has a local endpoint.
   public var healthCheckPort: UInt16?
-  /// The time for which a client stays with its endpoint; nil without session affinity.
+  /// The session affinity timeout, or nil without session affinity.
   public var affinitySeconds: UInt32?
   public var internalPolicy = TrafficPolicy.cluster
   public var externalPolicy = TrafficPolicy.cluster
   public var distribution = TrafficDistribution.anywhere
-  /// A label can leave a Service to another proxy. Its names resolve all the same.
+  /// False if a label delegates the Service to another proxy. Its DNS names still resolve.
   public var isProxied = true
-  /// The time of creation in seconds since 1970. The older Service keeps a contested address.
+  /// The creation time, in seconds since 1970. The older Service wins an address conflict.
   public var creationSeconds: UInt64 = 0
-  /// Without weights all endpoints are equally likely.
+  /// The traffic weights. If nil, all endpoints are equally likely.
   public var weights: TrafficWeights?
   /// Whether the Service has two cluster IPs, and `spec.clusterIP` is the IPv6 one.
   public var prefersIPv6 = false
@@ -50,11 +50,11 @@ public struct ServiceRecord: Hashable, Sendable {
     self.ports = ports
   }
 
-  /// Tells whether the Service's name resolves to its endpoints.
+  /// Whether the Service's name resolves to its endpoints.
   public var isHeadless: Bool { clusterIPs.isEmpty && externalName == nil }
 }
 
-// MARK: - From the API's object
+// MARK: - Conversion from the API object
 
 extension ServiceRecord {
   /// Reads a core/v1 Service. Missing fields get the API's defaults.
@@ -114,10 +114,10 @@ extension ServiceRecord {
   }
 }
 
-// MARK: - In the store
+// MARK: - Store encoding
 
-/// IPv6, load balancers and weights stand behind the fields that every release reads. So a proxy
-/// that cannot filter by source never learns of a restricted address.
+/// IPv6, load balancer and weight fields follow the fields that every release reads. A proxy that
+/// cannot filter by source therefore never sees a restricted address.
 extension ServiceRecord: RecordField {
   init(from reader: inout RecordReader) throws(RecordError) {
     clusterIPs = try (reader.read() as IPv4Address?).map { [.v4($0)] } ?? []

@@ -2,15 +2,16 @@ public import Base
 import JSON
 import Objects
 
-/// The file of `--table`, which stands in for the store: Services, EndpointSlices and Nodes in YAML
-/// or JSON, as separate documents or as a List. The output of `kubectl get -o yaml` is such a file.
+/// The file of `--table`, which is used instead of the store: Services, EndpointSlices and Nodes in
+/// YAML or JSON, as separate documents or as a List. The output of `kubectl get -o yaml` is such a
+/// file.
 public enum TableFile {
-  /// The reason why a text is no table.
+  /// An error in a table file.
   public struct ParseError: Error, Equatable, Sendable, CustomStringConvertible {
     public let description: String
   }
 
-  /// This leaves room for 10,000 Services with 50,000 endpoints as kubectl prints them.
+  /// The limit is enough for 10,000 Services with 50,000 endpoints, as kubectl prints them.
   private static let valuesMax = 1 << 23
 
   /// Returns the records in the file's order. No two have the same key, and none is a removal.
@@ -48,7 +49,8 @@ public enum TableFile {
     }
   }
 
-  /// No API server has checked the object, and a record silently leaves out what it cannot use.
+  /// Validates an object. This is needed because no API server has validated it, and a record
+  /// silently skips invalid parts.
   private static func problem(of json: JSONValue, readAs record: NetworkChange) -> String? {
     let spec = json["spec"] ?? .null
     if case .service(_, let service?) = record, service.isHeadless, spec["clusterIP"] != "None" {

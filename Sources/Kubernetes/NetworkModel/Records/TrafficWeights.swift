@@ -1,9 +1,10 @@
 import Base
 
-/// Divides a Service's new connections among groups of its pods, however many pods each has.
+/// Divides a Service's new connections among groups of its pods, regardless of the size of each
+/// group.
 ///
-/// A Service asks for this by an annotation such as `track: stable=95, canary=5`. The weights lie
-/// in the Service's one record, so all of them change at once.
+/// A Service requests this with an annotation such as `track: stable=95, canary=5`. The weights are
+/// stored in the Service's record, so they all change atomically.
 public struct TrafficWeights: Hashable, Sendable, CustomStringConvertible {
   /// Pods with the same value of this label are a group.
   public var label: String
@@ -17,7 +18,7 @@ public struct TrafficWeights: Hashable, Sendable, CustomStringConvertible {
     self.byGroup = byGroup
   }
 
-  /// Reads the annotation's value. Returns nil if it has a mistake.
+  /// Parses the annotation's value. Returns nil if it is invalid.
   public init?(_ text: String) {
     let halves = text.filter { !$0.isWhitespace }.split(byte: ":")
     guard halves.count == 2 else { return nil }

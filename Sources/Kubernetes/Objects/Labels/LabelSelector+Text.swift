@@ -1,6 +1,6 @@
 extension LabelSelector {
-  /// Reads `a=b,c!=d,e in (x,y),g notin (z),f,!h,i>1,j<2` (apimachinery labels.Parse); an empty
-  /// text selects everything.
+  /// Parses `a=b,c!=d,e in (x,y),g notin (z),f,!h,i>1,j<2` (apimachinery labels.Parse). An empty
+  /// string selects everything.
   public init(parsing text: String) throws(LabelSelectorError) {
     var parser = SelectorParser(text)
     self.init(try parser.requirements())
@@ -93,7 +93,7 @@ private struct SelectorParser {
     }
   }
 
-  /// An absent value is the empty one.
+  /// Parses a label value. A missing value is the empty string.
   private mutating func value() throws(LabelSelectorError) -> String {
     guard case .word(let text) = next else {
       guard next == .end || next == .symbol(",") else {

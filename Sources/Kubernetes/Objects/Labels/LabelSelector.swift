@@ -1,12 +1,12 @@
 import Base
 public import JSON
 
-/// Which labels an object must carry (meta/v1 LabelSelector, and the text form of `--selector`).
+/// A label selector: a meta/v1 LabelSelector, or the text form of `--selector`.
 public struct LabelSelector: Hashable, Sendable {
-  /// All must hold, in the order of their keys; nil selects nothing.
+  /// The requirements, sorted by key, all of which must match. Nil selects nothing.
   private let requirements: [Requirement]?
 
-  /// What one label must be.
+  /// A condition on one label.
   public struct Requirement: Hashable, Sendable {
     public let key: String
     public let condition: Condition
@@ -14,7 +14,7 @@ public struct LabelSelector: Hashable, Sendable {
     public enum Condition: Hashable, Sendable {
       case equals(String)
       case notEquals(String)
-      /// A set: in order, none twice.
+      /// The values are sorted and unique.
       case anyOf([String])
       case noneOf([String])
       case exists
@@ -34,9 +34,9 @@ public struct LabelSelector: Hashable, Sendable {
     }
   }
 
-  /// What an absent selector means.
+  /// The selector that matches nothing, which is the meaning of a missing selector.
   public static let nothing = LabelSelector(requirements: nil)
-  /// What a selector without requirements means.
+  /// The selector that matches everything, because it has no requirements.
   public static let everything = LabelSelector([])
 
   private init(requirements: [Requirement]?) {
@@ -53,7 +53,7 @@ public struct LabelSelector: Hashable, Sendable {
     self.init(matchLabels.map { Requirement($0.key, .equals($0.value)) })
   }
 
-  /// Reads a meta/v1 LabelSelector; an absent one, or null, selects nothing.
+  /// Parses a meta/v1 LabelSelector. A missing or null selector selects nothing.
   public init(json: JSONValue?) throws(LabelSelectorError) {
     guard let json, !json.isNull else {
       self = .nothing
@@ -84,12 +84,12 @@ public struct LabelSelector: Hashable, Sendable {
     self = (try? LabelSelector(json: selector?.value)) ?? .nothing
   }
 
-  /// Whether it selects nothing, whatever the labels.
+  /// Whether the selector matches nothing, regardless of the labels.
   public var isNothing: Bool { requirements == nil }
-  /// Whether it selects everything, because it asks for nothing.
+  /// Whether the selector matches everything, because it has no requirements.
   public var isEverything: Bool { requirements?.isEmpty ?? false }
 
-  /// A selected object has each of these labels, with one of the values beside it.
+  /// The labels that every selected object has, each with its allowed values.
   public var requiredValues: [(key: String, values: [String])] {
     (requirements ?? []).compactMap { requirement in
       switch requirement.condition {
@@ -107,7 +107,7 @@ public struct LabelSelector: Hashable, Sendable {
 }
 
 extension LabelSelector.Requirement {
-  /// A label that is absent meets `notEquals`, `noneOf` and `doesNotExist`.
+  /// A missing label matches `notEquals`, `noneOf` and `doesNotExist`.
   public func matches(_ label: String?) -> Bool {
     switch condition {
     case .equals(let value): label == value
@@ -152,13 +152,13 @@ extension LabelSelector.Requirement {
   fileprivate var sortKey: String { "\(key)\u{0}\(description)" }
 }
 
-/// Why a selector is none; the paths begin below the selector.
+/// An error in a label selector. Paths are relative to the selector.
 public enum LabelSelectorError: Error, Equatable, Sendable {
   case wrongType(path: String)
   case unknownOperator(String, path: String)
   case valuesRequired(path: String)
   case valuesForbidden(path: String)
-  /// The text form, in apimachinery's words.
+  /// An error in the text form, with apimachinery's message.
   case text(String)
 }
 
@@ -180,7 +180,8 @@ extension LabelSelector.Requirement: CustomStringConvertible {
 }
 
 extension LabelSelector: CustomStringConvertible {
-  /// As labels.Selector prints it: by key, empty where it selects everything.
+  /// The text form, as labels.Selector prints it: sorted by key, and empty if it selects
+  /// everything.
   public var description: String {
     (requirements ?? []).map(\.description).joined(separator: ",")
   }

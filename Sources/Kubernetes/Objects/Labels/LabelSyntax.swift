@@ -1,6 +1,6 @@
 import Base
 
-/// What may be a label's key and value (apimachinery util/validation).
+/// Validates label keys and values (apimachinery util/validation).
 public enum LabelSyntax {
   static let nameBytesMax = 63
   static let prefixBytesMax = 253
@@ -8,7 +8,7 @@ public enum LabelSyntax {
   /// At most 63 letters, digits, `-`, `_`, `.`, with a letter or digit at both ends; or empty.
   public static func isValue(_ text: String) -> Bool { text.isEmpty || isName(text) }
 
-  /// A name as above, perhaps with a DNS subdomain and a slash before it.
+  /// Returns whether the text is a label name, with an optional DNS subdomain and slash as prefix.
   public static func isQualifiedName(_ text: String) -> Bool {
     let parts = text.split(byte: "/", omittingEmptySubsequences: false)
     switch parts.count {

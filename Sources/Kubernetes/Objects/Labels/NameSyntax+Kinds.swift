@@ -1,6 +1,6 @@
 import Base
 
-/// Names with rules of their own kind.
+/// Validation of the names that specific kinds use.
 extension NameSyntax {
   public static let label1035 = """
     a DNS-1035 label must consist of lower case alphanumeric characters or '-', start with an \
@@ -14,7 +14,7 @@ extension NameSyntax {
     '\\*\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')
     """
 
-  /// The name of a Service, which is a label of host names (IsDNS1035Label).
+  /// Validates a Service name, which must be a DNS label (IsDNS1035Label).
   public static func validateServiceName(_ text: String) -> [String] {
     var errors: [String] = []
     if text.utf8.count > 63 { errors.append(tooLong(63)) }
@@ -23,7 +23,7 @@ extension NameSyntax {
     return errors
   }
 
-  /// IsDNS1123Label: a name that may have dots nowhere, told without asking why.
+  /// Validates a DNS label (IsDNS1123Label), without a separate message for dots.
   public static func validatePlainLabel(_ text: String) -> [String] {
     var errors: [String] = []
     if text.utf8.count > 63 { errors.append(tooLong(63)) }
@@ -31,7 +31,7 @@ extension NameSyntax {
     return errors
   }
 
-  /// What may be one part of a path (IsValidPathSegmentName): names of RBAC's objects.
+  /// Validates a path segment (IsValidPathSegmentName), as used for the names of RBAC objects.
   public static func validatePathSegment(_ text: String) -> [String] {
     if text == "." || text == ".." { return ["may not be '\(text)'"] }
     var errors: [String] = []
@@ -41,7 +41,7 @@ extension NameSyntax {
     return errors
   }
 
-  /// `*.example.com` (IsWildcardDNS1123Subdomain)
+  /// Validates a name such as `*.example.com` (IsWildcardDNS1123Subdomain).
   public static func validateWildcard(_ text: String) -> [String] {
     var errors: [String] = []
     if text.utf8.count > 253 { errors.append(tooLong(253)) }
@@ -51,7 +51,7 @@ extension NameSyntax {
     return errors
   }
 
-  /// A domain of at least three parts (IsFullyQualifiedName).
+  /// Validates a domain of at least three segments (IsFullyQualifiedName).
   public static func validateQualifiedDomain(_ text: String) -> [String] {
     let errors = validateSubdomain(text)
     guard errors.isEmpty else { return errors }
@@ -59,7 +59,7 @@ extension NameSyntax {
     return parts < 3 ? ["should be a domain with at least three segments separated by dots"] : []
   }
 
-  /// `acme.io/foo` (IsDomainPrefixedPath)
+  /// Validates a path such as `acme.io/foo` (IsDomainPrefixedPath).
   public static func validateDomainPath(_ text: String) -> [String] {
     let parts = text.split(byte: "/", maxSplits: 1, omittingEmptySubsequences: false)
     guard parts.count == 2, !parts[0].isEmpty, !parts[1].isEmpty else {

@@ -1,7 +1,7 @@
 import Base
 
-/// What names, labels and ports must look like, and Kubernetes' complaints about those that do not
-/// (apimachinery util/validation).
+/// Validates names, labels and ports. The functions return Kubernetes' error messages, or an empty
+/// list for valid input (apimachinery util/validation).
 public enum NameSyntax {
   public static let subdomain = """
     a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', \
@@ -52,7 +52,7 @@ public enum NameSyntax {
     return errors
   }
 
-  /// The key of a label, an annotation or a resource.
+  /// Validates the key of a label, an annotation or a resource.
   public static func validateQualifiedName(_ text: String) -> [String] {
     let parts = text.utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
     guard parts.count <= 2, let name = parts.last else {
@@ -80,7 +80,7 @@ public enum NameSyntax {
     return errors
   }
 
-  /// A port's name (RFC 6335 section 5.1).
+  /// Validates a port name (RFC 6335 section 5.1).
   public static func validatePortName(_ text: String) -> [String] {
     let bytes = text.utf8
     var errors: [String] = []
@@ -116,7 +116,7 @@ public enum NameSyntax {
       ]
   }
 
-  /// The key of a ConfigMap or Secret.
+  /// Validates a key of a ConfigMap or a Secret.
   public static func validateConfigKey(_ text: String) -> [String] {
     var errors: [String] = []
     if text.utf8.count > 253 { errors.append(tooLong(253)) }

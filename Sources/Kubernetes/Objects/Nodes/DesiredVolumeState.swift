@@ -1,31 +1,32 @@
 public import JSON
 
-/// The desired state of one volume on a node, stored at `/nodes/<node>/desired/volumes/<name>`.
-/// A local volume without an order is left as it is, and a CSI volume without one is released.
+/// The desired state of one volume on a node, stored at `/nodes/<node>/desired/volumes/<name>`. A
+/// local volume without a desired state is left unchanged, and a CSI volume without one is
+/// released.
 public enum DesiredVolumeState: Hashable, Sendable {
-  /// Make the volume. No PersistentVolume stands for it yet, so it holds nobody's data.
+  /// Create the volume. It has no PersistentVolume yet, so it holds no user data.
   case create(bytes: Int64)
-  /// Keep the volume mounted and at least so large. One that is missing is not made again, since
-  /// an empty volume would hide the loss.
+  /// Keep the volume mounted, with at least this size. A missing volume is not recreated, because
+  /// an empty volume would hide the data loss.
   case retain(bytes: Int64)
   /// Delete the volume with its data.
   case delete
-  /// Delete the volume, but keep its data for a while. `VolumeRecovery` makes `claim`. A node of an
-  /// earlier release reads this as `delete`.
+  /// Delete the volume, but retain its data for a while. `claim` is an identifier from
+  /// `VolumeRecovery`. A node of an earlier release reads this as `delete`.
   case softDelete(claim: String)
-  /// Make the volume from the data of a deleted one, whose claim had the same identifier.
+  /// Create the volume from the data of a deleted volume whose claim had the same identifier.
   case recover(bytes: Int64, from: String, claim: String)
   /// Delete a volume that never got a PersistentVolume, unless it has files. That happens if the
   /// store was restored from a backup that was taken during provisioning.
   case deleteIfEmpty
-  /// Pods may mount the CSI volume. The order has the name of the VolumeAttachment.
+  /// Pods may mount the CSI volume. The key has the name of the VolumeAttachment.
   case use(MountParameters)
   /// No further pod may mount the CSI volume. Unstage it once no pod has it mounted.
   case release
 
   /// The PVC annotation that requests a plain directory, which reserves no space and has no limit.
   public static let unlimitedAnnotation = "keelson.dev/unlimited-size"
-  /// The size with which `create` orders a plain directory. No node can reserve it.
+  /// The size with which `create` requests a plain directory. No node can reserve that much.
   public static let unlimitedBytes: Int64 = 1 << 52
 
   /// The parameters for mounting a CSI volume that do not come with the pod.
@@ -42,7 +43,7 @@ public enum DesiredVolumeState: Hashable, Sendable {
     }
   }
 
-  /// Returns nil for a value that orders nothing.
+  /// Returns nil if the value has no valid action.
   public init?(_ json: JSONObject) {
     let bytes = json["bytes"]?.int64 ?? 0
     let claim = json["claim"]?.string ?? ""
@@ -71,7 +72,7 @@ public enum DesiredVolumeState: Hashable, Sendable {
     }
   }
 
-  /// Whether the order deletes a volume even if it has data.
+  /// Whether the volume is deleted even if it has data.
   public var deletesData: Bool {
     if case .softDelete = self { true } else { self == .delete }
   }

@@ -4,13 +4,14 @@ public import JSON
 public final class NodeSummary: Sendable {
   /// `spec.unschedulable`: the node is cordoned.
   public let isUnschedulable: Bool
-  /// The condition Ready is True.
+  /// Whether the Ready condition is True.
   public let isReady: Bool
-  /// In the order of `spec.taints`.
+  /// The taints, in the order of `spec.taints`.
   public let taints: [Taint]
-  /// What pods may ask for together: `status.allocatable`, or `status.capacity` without one.
+  /// The total resources that pods may request: `status.allocatable`, or `status.capacity` if that
+  /// is not set.
   public let allocatable: ResourceAmounts
-  /// How many pods it takes.
+  /// The maximum number of pods.
   public let podsMax: Int64
 
   public init(_ json: JSONObject) {

@@ -1,4 +1,4 @@
-/// One term of a selector of nodes: all of it must match (core/v1 NodeSelectorTerm).
+/// One term of a node selector. All of its requirements must match (core/v1 NodeSelectorTerm).
 public struct NodeTerm: Hashable, Sendable {
   private let labels: [Requirement]
   private let fields: [Requirement]
@@ -8,14 +8,14 @@ public struct NodeTerm: Hashable, Sendable {
     fields = term.matchFields.map(Requirement.init)
   }
 
-  /// A term without requirements matches no node; one that cannot be read matches none either.
+  /// An empty or invalid term matches no node.
   public func matches(_ node: ObjectMeta) -> Bool {
     guard !labels.isEmpty || !fields.isEmpty else { return false }
     return labels.allSatisfy { $0.matches(node.labels[$0.key]) }
       && fields.allSatisfy { $0.key == "metadata.name" && $0.matches(node.name) }
   }
 
-  /// The name that the term demands of a node, if it allows exactly one.
+  /// The node name that the term requires, if it allows exactly one.
   var requiredNodeName: String? {
     fields.first { $0.key == "metadata.name" && $0.relation == .isIn && $0.values.count == 1 }?
       .values.first
@@ -56,7 +56,7 @@ extension NodeTerm {
       }
     }
 
-    /// Both must be whole numbers.
+    /// Compares the label with the single value. Both must be integers.
     private func compares(_ text: String?, _ predicate: (Int64, Int64) -> Bool) -> Bool {
       guard values.count == 1, let bound = values.first.flatMap({ Int64($0) }),
         let number = text.flatMap({ Int64($0) })

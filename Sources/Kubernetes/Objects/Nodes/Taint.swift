@@ -6,7 +6,7 @@ public struct Taint: Hashable, Sendable {
   public var key: String
   public var value: String
   public var effect: Effect
-  /// When a NoExecute taint was put on: from then on tolerations run out.
+  /// When a NoExecute taint was added. `tolerationSeconds` counts from this time.
   public var timeAdded: WallTime?
 
   public enum Effect: String, Sendable {
@@ -37,18 +37,18 @@ public struct Taint: Hashable, Sendable {
   }
 }
 
-/// What a pod puts up with on a node (core/v1 Toleration).
+/// A pod's toleration of node taints (core/v1 Toleration).
 public struct Toleration: Equatable, Sendable {
-  /// Empty: any key, where only existence is asked.
+  /// The taint key. With the Exists operator, an empty key matches any key.
   public let key: String
   public let value: String
-  /// Any value will do.
+  /// Whether the operator is Exists, which matches any value.
   public let onlyExists: Bool
-  /// Nil: any effect.
+  /// The taint effect, or nil to match any effect.
   public let effect: Taint.Effect?
-  /// How long a NoExecute taint is put up with; nil: forever.
+  /// How long a NoExecute taint is tolerated, or nil for forever.
   public let seconds: Int64?
-  /// It names an operator or an effect that Kubernetes does not have: it tolerates nothing.
+  /// Whether the operator or the effect is unknown. Such a toleration matches no taint.
   private let isUnknown: Bool
 
   public init(_ toleration: CoreV1.Toleration) {

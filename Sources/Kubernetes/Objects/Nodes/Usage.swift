@@ -1,11 +1,11 @@
 public import Base
 public import JSON
 
-/// The processor time and the memory that a node or a container uses. Neither is negative.
+/// The CPU and memory usage of a node or a container. Neither value is negative.
 public struct Usage: Hashable, Sendable {
-  /// The mean over a window, in thousand millionths of a core.
+  /// The average CPU usage over a window, in billionths of a core.
   public var cpuNanocores: Int64
-  /// The working set: all memory but the cached files that the kernel would drop first.
+  /// The working set: all memory except the inactive file cache.
   public var memoryBytes: Int64
 
   public static let zero = Usage(cpuNanocores: 0, memoryBytes: 0)
@@ -19,7 +19,7 @@ public struct Usage: Hashable, Sendable {
     self.init(cpuNanocores: cpu.nanoValue, memoryBytes: memory.value)
   }
 
-  /// Reads a ResourceList that names both resources.
+  /// Parses a ResourceList that has both resources.
   public init?(_ json: JSONValue?) {
     guard let cpu = Quantity(json: json?["cpu"]), let memory = Quantity(json: json?["memory"])
     else { return nil }
@@ -30,7 +30,7 @@ public struct Usage: Hashable, Sendable {
   public var memory: Quantity { Quantity(memoryBytes, format: .binarySI) }
   public var json: JSONValue { ["cpu": .string("\(cpu)"), "memory": .string("\(memory)")] }
 
-  /// A sum that does not fit stays at the largest number.
+  /// Adds two usages, saturating on overflow.
   public static func + (left: Usage, right: Usage) -> Usage {
     Usage(
       cpuNanocores: Int64(clamping: Int128(left.cpuNanocores) + Int128(right.cpuNanocores)),
@@ -38,7 +38,7 @@ public struct Usage: Hashable, Sendable {
   }
 }
 
-/// The time over which a usage was measured.
+/// The time window over which a usage was measured.
 public struct UsageWindow: Hashable, Sendable {
   public var end: WallTime
   public var length: Duration
@@ -88,7 +88,7 @@ public struct PodUsage: Hashable, Sendable {
 
   public var total: Usage { containers.values.reduce(.zero, +) }
 
-  /// A PodMetrics whose metadata is the uid alone.
+  /// The usage as a PodMetrics object whose metadata has only the UID.
   public var json: JSONValue {
     let listed = containers.sorted { $0.key < $1.key }.map { name, usage -> JSONValue in
       ["name": .string(name), "usage": usage.json]
@@ -100,12 +100,12 @@ public struct PodUsage: Hashable, Sendable {
   }
 }
 
-/// An agent's answer to the question how much its node and its pods use.
+/// The resource usage of a node and its pods, as its agent reports it.
 public struct NodeUsage: Hashable, Sendable {
   public let window: UsageWindow
-  /// Counts the whole host, also what runs outside of pods.
+  /// The usage of the entire host, including processes outside pods.
   public let total: Usage
-  /// The pods by their uids.
+  /// The usage of each pod, by UID.
   public let pods: [String: PodUsage]
 
   public init(window: UsageWindow, total: Usage, pods: [PodUsage]) {
@@ -114,7 +114,7 @@ public struct NodeUsage: Hashable, Sendable {
     self.pods = Dictionary(pods.map { ($0.uid, $0) }) { first, _ in first }
   }
 
-  /// Leaves out the pods that cannot be read.
+  /// Parses the usage. Invalid pods are skipped.
   public init?(_ json: JSONValue) {
     guard let window = UsageWindow(of: json), let total = Usage(json["usage"]),
       let pods = json["pods"]?.array

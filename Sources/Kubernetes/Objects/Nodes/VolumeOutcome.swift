@@ -1,19 +1,19 @@
 public import JSON
 
-/// A node's answer to a `DesiredVolumeState`. It is the value of `/nodes/<node>/actual/volumes/<name>`,
-/// together with the revision of the order that it answers.
+/// The result of applying a `DesiredVolumeState` on a node. It is stored at
+/// `/nodes/<node>/actual/volumes/<name>`, with the revision of the desired state that it refers to.
 public enum VolumeOutcome: Hashable, Sendable {
-  /// The volume is as ordered, and its files are at `path`. If it is a plain folder, whose size
-  /// nothing limits, `unlimitedReason` says why.
+  /// The volume is in the desired state, and its files are at `path`. If it is a plain directory
+  /// without a size limit, `unlimitedReason` is the reason.
   case ready(path: String, unlimitedReason: String? = nil)
-  /// The order can be completed only after a pod has mounted or unmounted the volume.
+  /// The desired state can be reached only after a pod has mounted or unmounted the volume.
   case awaitsRestart
   /// The local volume is deleted, or the CSI volume is released.
   case deleted
   /// The node will try again.
   case failed(String)
 
-  /// Returns nil for a report that cannot be read, or that answers another revision of the order.
+  /// Returns nil if the report is invalid or refers to another revision of the desired state.
   public init?(_ report: JSONObject, forRevision revision: Int64) {
     guard report["revision"]?.int64 == revision else { return nil }
     let reason = report["reason"]?.string

@@ -1,7 +1,7 @@
 import Base
 public import JSON
 
-/// What the schema says of a place in a patch. Where it says nothing, objects merge and lists are
+/// The schema for one position in a patch. Without a schema, objects are merged and lists are
 /// replaced, as in a JSON merge patch.
 struct PatchSchema {
   private enum Form {
@@ -15,12 +15,12 @@ struct PatchSchema {
 
   /// How one member merges.
   struct Member {
-    /// Of an object that is the member, or of each element of a list.
+    /// The schema of the member if it is an object, or of each element if it is a list.
     let shape: PatchSchema
     let strategy: FieldSchema.PatchStrategy
     let mergeKey: String?
 
-    /// A list merges element by element.
+    /// Whether a list is merged element by element.
     var mergesList: Bool { strategy.merges }
   }
 
@@ -62,31 +62,31 @@ struct PatchSchema {
   }
 }
 
-/// The members of a strategic merge patch that are no fields.
+/// The directives of a strategic merge patch, which are members that are not fields.
 enum PatchDirective {
   static let patch = "$patch"
   static let retainKeys = "$retainKeys"
   static let deleteFromList = "$deleteFromPrimitiveList/"
   static let elementOrder = "$setElementOrder/"
 
-  /// The list that a name with such a prefix speaks of.
+  /// Returns the name of the list that a directive with this prefix refers to.
   static func list(_ name: String, after prefix: String) -> String? {
     guard name.utf8.starts(with: prefix.utf8) else { return nil }
     return String(name.dropFirst(prefix.count))
   }
 }
 
-/// Why a strategic merge patch does not fit; `description` has apimachinery's words.
+/// An error in applying a strategic merge patch. `description` has apimachinery's message.
 public enum StrategicMergeError: Error, Equatable, Sendable {
   case unknownDirective(JSONValue, in: JSONObject)
   case noMergeKey(String, in: JSONObject)
-  /// A list of objects merges, and the schema names no key.
+  /// A list of objects must be merged, but the schema has no merge key for it.
   case listWithoutMergeKey(String)
   /// A list holds both objects and scalars, or lists.
   case mixedList(String)
   case retainKeysMalformed
   case elementOrderMalformed
-  /// The elements of a patched list come in another order than `$setElementOrder` says.
+  /// The elements of a patched list are not in the order of `$setElementOrder`.
   case elementOrderDiffers(String)
   case deletionsMalformed(String)
   /// The patch of this list names the same element many times.
@@ -113,7 +113,7 @@ extension StrategicMergeError: CustomStringConvertible {
 }
 
 extension JSONValue {
-  /// As Go's `%v` prints a decoded value: `map[a:1 b:[x y]]`.
+  /// The value as Go's `%v` prints it: `map[a:1 b:[x y]]`.
   public var goText: String {
     switch self {
     case .null: "<nil>"

@@ -1,12 +1,12 @@
 import Base
 public import JSON
 
-/// Strategic merge patch, Kubernetes' own: as a JSON merge patch, but lists whose elements a key
-/// tells apart merge element by element, and directives (`$patch`, `$retainKeys`,
-/// `$setElementOrder`, `$deleteFromPrimitiveList`) say what a merge cannot (apimachinery
-/// strategicpatch).
+/// Kubernetes strategic merge patch (apimachinery strategicpatch). It is like a JSON merge patch,
+/// but lists with a merge key are merged element by element, and directives (`$patch`,
+/// `$retainKeys`, `$setElementOrder`, `$deleteFromPrimitiveList`) express other operations.
 public enum StrategicMerge {
-  /// `target` as the patch makes it. Without a type objects merge and lists are replaced.
+  /// Returns `target` with the patch applied. Without a type, objects are merged and lists are
+  /// replaced.
   public static func apply(
     _ patch: JSONObject, to target: JSONObject, type: TypeSchema?, schema: Schema = .kubernetes
   ) throws(StrategicMergeError) -> JSONObject {
@@ -30,7 +30,7 @@ public enum StrategicMerge {
     var removed: Set<JSONValue> = []
     for member in patch.members where member.name != PatchDirective.retainKeys {
       if let list = PatchDirective.list(member.name, after: PatchDirective.elementOrder) {
-        // With elements of its own the list is merged below, at its own member.
+        // If the patch also has elements for the list, it is merged below, with that member.
         guard patch[list] == nil, case .array(let elements) = result[list] else { continue }
         let field = shape.member(list)
         let order = try ElementOrder(member.value, key: field.mergeKey)
@@ -52,7 +52,7 @@ public enum StrategicMerge {
     return result
   }
 
-  /// Nil where the member goes.
+  /// Returns the merged value of a member, or nil if the member is removed.
   private static func merged(
     _ member: JSONObject.Member, into target: JSONValue?, order: JSONValue?,
     _ field: PatchSchema.Member
@@ -89,7 +89,7 @@ public enum StrategicMerge {
     return elements
   }
 
-  /// Clears what `$retainKeys` does not name.
+  /// Removes the members that `$retainKeys` does not list.
   private static func retainKeys(
     of patch: JSONObject, in target: inout JSONObject
   ) throws(StrategicMergeError) {
@@ -102,7 +102,7 @@ public enum StrategicMerge {
     target.removeAll { !retained.contains(.string($0.name)) }
   }
 
-  /// One list whose elements merge.
+  /// Merges one list element by element.
   private struct ListMerge {
     let name: String
     let field: PatchSchema.Member
@@ -138,8 +138,8 @@ public enum StrategicMerge {
       return (requestedOrder ?? patched).arranged(merged, as: target)
     }
 
-    /// What stays of the target, and what is left of the patch, after `$patch: delete` and
-    /// `replace`.
+    /// Applies `$patch: delete` and `replace`. Returns the remaining elements of the target and of
+    /// the patch.
     private func withoutDirectives(
       _ patch: [JSONValue], _ target: [JSONValue], _ key: String
     ) throws(StrategicMergeError) -> (kept: [JSONValue], changes: [JSONValue]) {
@@ -166,7 +166,7 @@ public enum StrategicMerge {
     private func mergeObjects(
       _ changes: [JSONValue], into target: [JSONValue], _ key: String
     ) throws(StrategicMergeError) -> [JSONValue] {
-      // A list that is new, or replaced, is taken as it is, even where a key comes twice in it.
+      // A new or replaced list is used as is, even if it has duplicate keys.
       if target.isEmpty {
         return try changes.map { change throws(StrategicMergeError) in
           let object = change.object ?? JSONObject()
@@ -175,7 +175,7 @@ public enum StrategicMerge {
         }
       }
       var merged = target
-      // The first one counts where a key comes twice.
+      // If a key occurs twice, the first element is used.
       var positions: [JSONValue: Int] = [:]
       for (position, element) in target.enumerated() {
         if let value = element[key], positions[value] == nil { positions[value] = position }
@@ -201,9 +201,9 @@ public enum StrategicMerge {
   }
 }
 
-/// In which order a patch wants the elements of a list.
+/// The element order that a patch requests for a list.
 private struct ElementOrder {
-  /// Of an element, or of the value of its merge key.
+  /// The position of each element, or of the value of its merge key.
   private var positions: [JSONValue: Int] = [:]
   private let key: String?
 
@@ -225,7 +225,7 @@ private struct ElementOrder {
     Self.identity(element, key).flatMap { positions[$0] }
   }
 
-  /// Each element of the patch must be named, and in its order.
+  /// Throws unless every element of the patch is listed, in the same order.
   func check(_ patch: [JSONValue], of list: String) throws(StrategicMergeError) {
     guard !positions.isEmpty else { return }
     var last = -1
@@ -237,8 +237,8 @@ private struct ElementOrder {
     }
   }
 
-  /// The named elements in the named order, each of the others before the first named one that was
-  /// behind it in the list as it was.
+  /// Returns the listed elements in the requested order. Each other element is placed before the
+  /// first listed element that followed it in the old list.
   func arranged(_ merged: [JSONValue], as old: [JSONValue]) -> [JSONValue] {
     var oldPositions: [JSONValue: Int] = [:]
     for (position, element) in old.enumerated() {

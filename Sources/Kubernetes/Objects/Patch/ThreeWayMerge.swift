@@ -1,12 +1,13 @@
 import Base
 public import JSON
 
-/// What `kubectl apply` sends: changes and additions from `current` to `modified`, and removals of
-/// what `original`, the manifest applied before, had and `modified` lacks. What others added to
-/// `current` stays (apimachinery strategicpatch.CreateThreeWayMergePatch).
+/// Computes the patch that `kubectl apply` sends: changes and additions from `current` to
+/// `modified`, and deletions of fields that are in `original`, the last applied manifest, but not
+/// in `modified`. Fields that others added to `current` are kept (apimachinery
+/// strategicpatch.CreateThreeWayMergePatch).
 public enum ThreeWayMerge {
-  /// A strategic merge patch for `current`; empty where nothing is to change. Without a type a list
-  /// is replaced as a whole.
+  /// Returns a strategic merge patch for `current`, which is empty if nothing changes. Without a
+  /// type, lists are replaced entirely.
   public static func patch(
     original: JSONObject?, modified: JSONObject, current: JSONObject, type: TypeSchema?,
     schema: Schema = .kubernetes
@@ -49,7 +50,7 @@ public enum ThreeWayMerge {
     return patch
   }
 
-  /// Names what stays where something else is to go: fields of which only one may be set.
+  /// Adds `$retainKeys` if other members must be removed, as for mutually exclusive fields.
   private static func retainKeys(
     _ modified: JSONObject, _ current: JSONObject, _ patch: inout JSONObject
   ) {
@@ -59,7 +60,7 @@ public enum ThreeWayMerge {
     patch[PatchDirective.retainKeys] = .array(retained.sorted().map { .string($0) })
   }
 
-  /// One list whose elements merge.
+  /// Computes the patch for one list that is merged element by element.
   private struct ListDifference {
     let original: [JSONValue]
     let modified: [JSONValue]
@@ -70,7 +71,7 @@ public enum ThreeWayMerge {
       let hasObjects = (modified + current + original).contains { $0.object != nil }
       guard hasObjects else { return writeScalars(into: &patch, name: name) }
       guard let key = field.mergeKey, isMergeable(key) else {
-        // Without keys the elements cannot be told apart.
+        // Without merge keys, the elements cannot be matched.
         if modified != current { patch[name] = .array(modified) }
         return
       }
@@ -96,7 +97,7 @@ public enum ThreeWayMerge {
       }
     }
 
-    /// Each value where it comes first.
+    /// Returns the values without duplicates, in order of first occurrence.
     private static func distinct(_ values: [JSONValue]) -> [JSONValue] {
       var seen: Set<JSONValue> = []
       return values.filter { seen.insert($0).inserted }
@@ -150,8 +151,8 @@ public enum ThreeWayMerge {
       Set(elements.compactMap { $0[key] }).count < elements.count
     }
 
-    /// Elements that share a key (a port for TCP and for UDP) cannot be merged by it: where
-    /// anything is to change, the list is replaced.
+    /// Elements that share a key, such as a port for both TCP and UDP, cannot be merged by that
+    /// key. If anything changes, the list is replaced.
     private func writeWithDuplicateKeys(into patch: inout JSONObject, name: String, key: String) {
       let desired = Set(modified.compactMap { $0[key] })
       let dropped = Set(original.compactMap { $0[key] }).subtracting(desired)

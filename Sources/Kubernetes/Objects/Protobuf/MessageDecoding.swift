@@ -2,9 +2,9 @@ import Base
 import JSON
 import Protobuf
 
-/// Turns one message into the JSON that Kubernetes writes of it.
+/// Decodes a protobuf message into the JSON that Kubernetes writes for it.
 struct MessageDecoding {
-  /// Messages around this one.
+  /// The number of enclosing messages.
   let depth: Int
   let budget: ValueBudget
 
@@ -38,8 +38,8 @@ struct MessageDecoding {
 
   // MARK: - Fields
 
-  /// Values that cannot be told are left as null: `failures` of the world's making are thrown as
-  /// what protobuf calls them.
+  /// Reads the fields of a message into `found`. Values that JSON cannot represent become null, and
+  /// invalid input throws a protobuf error.
   private func read(
     _ bytes: Bytes, _ table: MessageTable, into found: inout [String: JSONValue]
   ) throws(ProtobufError) {
@@ -87,7 +87,7 @@ struct MessageDecoding {
     return .init(name: name, value: found ?? (isWrapped ? .array([]) : zero(type)))
   }
 
-  /// A message of texts, which JSON shows as their list: ExtraValue, Verbs.
+  /// Decodes a message that wraps a list of strings, such as ExtraValue or Verbs.
   private func strings(_ bytes: Bytes) throws(ProtobufError) -> [JSONValue] {
     var reader = ProtobufReader(bytes)
     var strings: [JSONValue] = []
@@ -118,7 +118,7 @@ struct MessageDecoding {
       let bytes = try reader.readBytes(tag)
       guard let type = Schema.kubernetes.type(name) else { return .null }
       return try message(bytes, type, tag)
-    // Lists and maps do not lie in each other but in messages.
+    // Lists and maps are never nested directly, only within messages.
     case .list, .map:
       try reader.skip(tag)
       return .null
@@ -142,9 +142,10 @@ struct MessageDecoding {
     }
   }
 
-  // MARK: - Zero
+  // MARK: - Zero values
 
-  /// Go's `omitempty`: nothing, zero, no elements. It has no effect on a struct that is no pointer.
+  /// Implements Go's `omitempty`: null, zero or no elements. It does not apply to a non-pointer
+  /// struct.
   private func isEmpty(_ value: JSONValue, _ field: FieldSchema) -> Bool {
     switch value {
     case .null: !isStruct(field.type)
@@ -161,7 +162,7 @@ struct MessageDecoding {
     if case .object = type { true } else { false }
   }
 
-  /// What JSON writes of a field that the message does not have; nil for one that it leaves out.
+  /// Returns the JSON value for a field that is missing from the message, or nil if JSON omits it.
   private func zero(_ field: FieldSchema) throws(ProtobufObjectError) -> JSONValue? {
     switch field.wire {
     case .envelope, .none, .nested: return .none
@@ -193,16 +194,18 @@ struct MessageDecoding {
   }
 }
 
-/// What one body may grow to: two bytes can stand for an object of many empty fields.
+/// Limits the number of values decoded from one body, because two bytes can expand to an object
+/// with many empty fields.
 final class ValueBudget {
-  /// Fields of messages, empty ones too: several times what a body of 3 MiB holds in earnest.
+  /// The limit on message fields, including empty ones. It is several times what a real 3 MiB body
+  /// has.
   static let valuesMax = 2_000_000
 
   private var remaining = valuesMax
-  /// Something was refused because of it.
+  /// Whether the limit was exceeded.
   var isExhausted: Bool { remaining < 0 }
 
-  /// False: it is used up.
+  /// Returns false if the budget is exhausted.
   func consume(_ count: Int) -> Bool {
     remaining -= count
     return remaining >= 0

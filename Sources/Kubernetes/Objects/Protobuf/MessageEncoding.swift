@@ -2,9 +2,9 @@ import Base
 import JSON
 import Protobuf
 
-/// Turns JSON of a type into its message.
+/// Encodes JSON of a given type as its protobuf message.
 struct MessageEncoding {
-  /// Messages around this one.
+  /// The number of enclosing messages.
   let depth: Int
 
   func message(
@@ -23,7 +23,7 @@ struct MessageEncoding {
     return try message(object, table, at: path)
   }
 
-  /// Fields in the order of their numbers, as Kubernetes writes them.
+  /// Encodes the fields in field number order, as Kubernetes does.
   private func message(
     _ object: JSONObject, _ table: MessageTable, at path: String
   ) throws(ProtobufObjectError) -> Bytes {

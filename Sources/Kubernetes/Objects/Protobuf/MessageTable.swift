@@ -1,4 +1,4 @@
-/// Where each field number of a message leads.
+/// Maps the field numbers of a message to their schemas.
 struct MessageTable: Sendable {
   indirect enum Slot: Sendable {
     case field(FieldSchema)

@@ -2,16 +2,16 @@ public import Base
 public import JSON
 public import Protobuf
 
-/// Why bytes are no API object in protobuf, or an object cannot be written as one.
+/// An error in decoding an API object from protobuf, or in encoding one.
 public enum ProtobufObjectError: Error, Equatable, Sendable {
   /// The bytes do not begin with `k8s` and a zero byte.
   case notEnveloped
   case malformed(ProtobufError)
   /// The schema has no such kind, or it has no protobuf form.
   case unknownKind(apiVersion: String, kind: String)
-  /// A field holds what its type cannot have: a time out of range, text that is no JSON.
+  /// A field has an invalid value for its type, such as an out-of-range time or invalid JSON.
   case badValue(field: String)
-  /// Objects lie deeper in each other than `ProtobufReader.depthMax`.
+  /// Objects are nested deeper than `ProtobufReader.depthMax`.
   case tooDeep
   /// The object would have millions of members.
   case tooManyValues
@@ -22,11 +22,11 @@ public enum ProtobufObjectError: Error, Equatable, Sendable {
 ///
 /// The schema has the field numbers, so that a kind needs no code of its own.
 public enum ProtobufObject {
-  /// What the bytes begin with.
+  /// The prefix of an encoded object.
   public static let magic: Bytes = "k8s\0"
 
-  /// The object as Kubernetes writes it in JSON: fields that are never left out are there, zero
-  /// where the message has none.
+  /// Decodes an object into the JSON that Kubernetes writes. Fields without `omitempty` have zero
+  /// values if they are missing from the message.
   public static func decode(_ bytes: Bytes) throws(ProtobufObjectError) -> JSONObject {
     guard !bytes.text.hasTooManyCombiningMarks else {
       throw .badValue(field: String.combiningMarksMessage)
@@ -48,7 +48,7 @@ public enum ProtobufObject {
     do throws(ProtobufObjectError) {
       content = try MessageDecoding(depth: depth, budget: budget).object(unknown.raw, type)
     } catch {
-      // A message inside another one can only tell that it is malformed.
+      // A nested message can only report that it is malformed, so recover the actual cause here.
       if budget.isExhausted { throw .tooManyValues }
       if case .malformed(.tooDeep) = error { throw .tooDeep }
       throw error
@@ -63,7 +63,7 @@ public enum ProtobufObject {
     return object
   }
 
-  /// Fields that the kind does not have are left out; the object names its kind and version.
+  /// Encodes an object, which must have its kind and API version. Unknown fields are dropped.
   public static func encode(_ object: JSONObject) throws(ProtobufObjectError) -> Bytes {
     let apiVersion = object["apiVersion"]?.string ?? ""
     let kind = object["kind"]?.string ?? ""
@@ -74,7 +74,7 @@ public enum ProtobufObject {
     return enveloped(raw, apiVersion: apiVersion, kind: kind)
   }
 
-  /// A message with what tells its kind.
+  /// Wraps a message in the envelope that identifies its kind.
   public static func enveloped(_ raw: Bytes, apiVersion: String, kind: String) -> Bytes {
     var meta = ByteBuffer()
     meta.write(string: apiVersion, field: 1)
@@ -120,7 +120,7 @@ private struct Unknown {
 }
 
 extension ProtobufError {
-  /// As gogo/protobuf's readers say it, where they do.
+  /// The error message, as gogo/protobuf words it if it has an equivalent.
   public var goText: String {
     switch self {
     case .truncated, .lengthOutOfRange: "unexpected EOF"

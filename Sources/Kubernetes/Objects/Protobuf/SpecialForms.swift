@@ -2,7 +2,7 @@ import Base
 import JSON
 import Protobuf
 
-/// Types whose JSON is not an object of their message's fields.
+/// Converts the types whose JSON form is not an object of their message's fields.
 enum SpecialForms {
   static func decode(
     _ bytes: Bytes, _ form: TypeSchema.Form, inside decoding: MessageDecoding
@@ -82,7 +82,7 @@ enum SpecialForms {
     return isText ? .string(text) : .number(JSONNumber(Int64(number)))
   }
 
-  /// No bytes are no time. Years beyond 9999 cannot be written and count as none.
+  /// Decodes a time. An empty message, or a time that RFC 3339 cannot represent, becomes null.
   private static func time(_ bytes: Bytes, isMicro: Bool) throws(ProtobufError) -> JSONValue {
     guard !bytes.isEmpty else { return .null }
     let seconds = try number(bytes, field: 1)
@@ -107,7 +107,8 @@ enum SpecialForms {
     var schema: JSONValue?
     var others: [JSONValue] = []
     var flag = false
-    // OrBool has its flag first, the others their schema.
+    // JSONSchemaPropsOrBool has its flag as the first field; the other unions have their schema
+    // first.
     let schemaField: UInt32 = form == .schemaOrBoolean ? 2 : 1
     while let tag = try reader.nextField() {
       switch tag.number {
@@ -138,7 +139,7 @@ enum SpecialForms {
 
   // MARK: - Encoding
 
-  /// The message of such a value; nil for a value that the type cannot have.
+  /// Returns the message for a value, or nil if the value is invalid for the type.
   static func encode(
     _ value: JSONValue, _ form: TypeSchema.Form, inside encoding: MessageEncoding
   ) throws(ProtobufObjectError) -> Bytes? {
@@ -188,7 +189,7 @@ enum SpecialForms {
     return remainder < 0 ? quotient - 1 : quotient
   }
 
-  /// Of the digits behind the seconds' point.
+  /// Returns the fractional seconds of an RFC 3339 time, in nanoseconds.
   private static func nanoseconds(of text: String) -> Int64 {
     guard let point = text.firstIndex(of: ".") else { return 0 }
     let digits = text[text.index(after: point)...].prefix { $0.isASCII && $0.isNumber }.prefix(9)

@@ -1,24 +1,24 @@
 import Base
 import JSON
 
-/// Tells the Deployment controller the sizes of a Deployment's ReplicaSets.
+/// Overrides the sizes that the Deployment controller gives a Deployment's ReplicaSets.
 ///
-/// This is the contract between the core and a controller of rollouts outside of it. A Deployment
-/// is steered while it has `strategyAnnotation` and the ConfigMap `switchName` exists. A new
-/// template then gets a ReplicaSet, but no pod until an order says so. When either goes, a plain
-/// rolling update takes over from wherever the rollout stands.
+/// This is the contract between the core and an external rollout controller. Overrides apply while
+/// the Deployment has `strategyAnnotation` and the ConfigMap `switchName` exists. A new template
+/// then gets a ReplicaSet, but no pods until an override specifies them. If either is removed, a
+/// normal rolling update continues from the current state.
 public struct ReplicaOverride: Equatable, Sendable {
-  /// The size of each set in percent of `spec.replicas`, by its `pod-template-hash`. So scaling
-  /// needs no new order. A set that is not named gets no pods.
+  /// The size of each ReplicaSet as a percentage of `spec.replicas`, by `pod-template-hash`, so
+  /// that scaling needs no new override. An unlisted ReplicaSet gets no pods.
   public var percents: [String: Int64]
-  /// The Deployment's condition `Progressing` shows this text.
+  /// The message of the Deployment's `Progressing` condition.
   public var message: String
-  /// The rollout counts as failed while the template with this hash is the Deployment's.
+  /// The hash of a rejected template. The rollout is failed while it is the Deployment's template.
   public var rejected: String?
 
-  /// The order is this annotation of the Deployment.
+  /// The Deployment annotation that holds the override.
   public static let annotation = "keelson.dev/steering"
-  /// The user writes this annotation. Its value means nothing to the core.
+  /// The annotation that the user sets. The core ignores its value.
   public static let strategyAnnotation = "keelson.dev/strategy"
   public static let switchNamespace = "kube-system"
   public static let switchName = "deployment-steering"
@@ -29,7 +29,7 @@ public struct ReplicaOverride: Equatable, Sendable {
     self.rejected = rejected
   }
 
-  /// Reads the annotation's value. Returns nil for a text that is no order of this version.
+  /// Parses the annotation's value. Returns nil if it is invalid or has another version.
   public init?(_ text: String) {
     guard let json = try? JSONValue(parsing: Bytes(text)) else { return nil }
     guard json["version"] == 1, let sizes = json["percents"]?.object else { return nil }
@@ -52,7 +52,7 @@ public struct ReplicaOverride: Equatable, Sendable {
     return JSONValue.object(json).text()
   }
 
-  /// Returns the number of pods that a percentage stands for, rounded up.
+  /// Returns the number of pods for a percentage, rounded up.
   public static func pods(atPercent percent: Int64, of replicas: Int64) -> Int64 {
     (replicas * percent + 99) / 100
   }

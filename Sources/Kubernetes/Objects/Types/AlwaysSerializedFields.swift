@@ -1,19 +1,18 @@
 public import JSON
 
-/// The fields that every answer of Kubernetes has, whatever an object holds: those of its Go types
-/// without `omitempty`, and structs, which `omitempty` does not leave out. Typed clients refuse an
-/// object that lacks one.
+/// The fields that Kubernetes always serializes: those of its Go types without `omitempty`, and
+/// structs, which `omitempty` does not omit. Typed clients reject an object that lacks one.
 ///
-/// Made once from the schema, so that an object is walked along the types that have such fields and
-/// no others.
+/// The table is built once from the schema, so that only the types that contain such fields are
+/// traversed.
 public struct AlwaysSerializedFields: Sendable {
   /// The table for the built-in kinds.
   public static let kubernetes = AlwaysSerializedFields(.kubernetes)
 
   private struct Fields: Sendable {
-    /// Written even where nothing was set, with what they are then.
+    /// The fields that are serialized even if unset, with their zero values.
     var always: [JSONObject.Member] = []
-    /// May hold objects that have such fields.
+    /// The fields that may contain objects with such fields.
     var nested: [NestedField] = []
   }
 
@@ -23,7 +22,7 @@ public struct AlwaysSerializedFields: Sendable {
   }
 
   private let schema: Schema
-  /// One for each type of the schema.
+  /// One entry for each type of the schema.
   private let fields: [Fields]
 
   public init(_ schema: Schema) {
@@ -39,8 +38,8 @@ public struct AlwaysSerializedFields: Sendable {
           TypeShape(field.type, typeIndices).map { NestedField(name: field.name, shape: $0) }
         })
     }
-    // A type needs a look where it has such fields, or holds a type that needs one; types may hold
-    // each other in circles.
+    // A type must be traversed if it has such fields or contains a type that must be. Types can be
+    // recursive, so iterate to a fixed point.
     var needed = Set(fields.indices.filter { !fields[$0].always.isEmpty })
     var isGrowing = true
     while isGrowing {
@@ -57,13 +56,13 @@ public struct AlwaysSerializedFields: Sendable {
     self.fields = fields
   }
 
-  /// Adds what an object of the kind lacks.
+  /// Adds the missing fields to an object of the given kind.
   public func complete(_ object: inout JSONObject, of kind: Kind) {
     guard let type = schema.typeIndex(of: kind) else { return }
     _ = complete(&object, type)
   }
 
-  /// The same for an object that says itself what it is.
+  /// Adds the missing fields to an object, based on its `apiVersion` and `kind`.
   public func complete(_ object: inout JSONObject) {
     guard let version = object["apiVersion"]?.string, let kind = object["kind"]?.string,
       let type = schema.typeIndex(apiVersion: version, kind: kind)
@@ -71,7 +70,7 @@ public struct AlwaysSerializedFields: Sendable {
     _ = complete(&object, type)
   }
 
-  /// True where something was lacking.
+  /// Returns whether a field was added.
   private func complete(_ object: inout JSONObject, _ type: Int) -> Bool {
     let check = schema.types[type].number(of: .withAlwaysWrittenFields)
     if object.hasPassed(check: check) { return false }
@@ -95,7 +94,7 @@ public struct AlwaysSerializedFields: Sendable {
     return isChanged
   }
 
-  /// Nil where nothing was lacking: then nothing is copied.
+  /// Returns nil if no field was missing, to avoid a copy.
   private func completed(_ value: JSONValue, _ shape: TypeShape) -> JSONValue? {
     switch (shape, value) {
     case (.object(let type), .object(var object)):
@@ -122,7 +121,7 @@ public struct AlwaysSerializedFields: Sendable {
 
   // MARK: - From the schema
 
-  /// What Go writes for a field that was never set; nil for one that it then leaves out.
+  /// Returns the value that Go serializes for an unset field, or nil if Go omits the field.
   private static func zero(of field: FieldSchema, _ schema: Schema) -> JSONValue? {
     if field.wire == .envelope || field.omitsZero { return nil }
     var type: TypeSchema?

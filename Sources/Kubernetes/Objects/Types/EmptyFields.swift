@@ -1,10 +1,10 @@
 public import JSON
 
-/// Fields that say nothing: Kubernetes' types leave them out when they are written (Go's
-/// `omitempty`), so that a client which reads an object and writes it back has changed nothing.
+/// Removes the empty fields that Kubernetes types omit when serialized (Go's `omitempty`), so that
+/// a client that reads an object and writes it back causes no change.
 ///
-/// A pointer in Go tells empty from absent, as in `emptyDir: {}`, and keeps both; so do the entries
-/// of maps. Made once from the schema, which knows which field is which.
+/// A Go pointer distinguishes empty from missing, as in `emptyDir: {}`, so both are preserved, as
+/// are map entries. The table is built once from the schema.
 public struct EmptyFields: Sendable {
   /// The table for the built-in kinds.
   static let kubernetes = EmptyFields(.kubernetes)
@@ -14,9 +14,9 @@ public struct EmptyFields: Sendable {
     let shape: TypeShape?
   }
 
-  /// What is left out, beside null.
+  /// The empty value that is omitted, in addition to null.
   fileprivate enum Omitted: Sendable {
-    /// Nothing, null neither.
+    /// No value is omitted, not even null.
     case nothing
     case null
     case text
@@ -36,7 +36,7 @@ public struct EmptyFields: Sendable {
     for (position, type) in schema.types.enumerated() {
       switch type.form {
       case .fields: typeIndices[type.name] = position
-      // A schema within a schema may stand where a list or a boolean may.
+      // A nested schema may appear wherever a list or a boolean may.
       case .schemaOrSchemas, .schemaOrBoolean, .schemaOrStrings:
         typeIndices[type.name] = schema.typeIndex(SchemaCheck.schemaProperties)
       case .quantity, .intOrString, .time, .microTime, .duration, .any, .anyObject: break
@@ -47,19 +47,19 @@ public struct EmptyFields: Sendable {
     }
   }
 
-  /// The object without them; the same where it has none. Fields that the kind does not have stay.
+  /// Returns the object without its empty fields. Unknown fields are kept.
   public static func removed(from object: JSONObject, of kind: Kind) -> JSONObject {
     let position = kubernetes.schema.typeIndex(of: kind)
     return position.flatMap { kubernetes.withoutEmptyFields(object, $0) } ?? object
   }
 
-  /// The same for an object within others, by its type's name.
+  /// Returns a nested object, given its type's name, without its empty fields.
   public static func removed(from object: JSONObject, type name: String) -> JSONObject {
     kubernetes.schema.typeIndex(name).flatMap { kubernetes.withoutEmptyFields(object, $0) }
       ?? object
   }
 
-  // MARK: - Values, nil where nothing is to be dropped
+  // MARK: - Traversal, which returns nil if nothing is removed
 
   private func withoutEmptyFields(_ object: JSONObject, _ type: Int) -> JSONObject? {
     let typeSchema = schema.types[type]
@@ -144,7 +144,7 @@ extension EmptyFields.Omitted {
 }
 
 extension JSONValue {
-  /// Empty itself, or with members: most values of an object are neither, and are not looked up.
+  /// Whether the value is empty or has members. Most values are neither, and need no schema lookup.
   fileprivate var mayHoldEmptyFields: Bool {
     switch self {
     case .null, .array, .object: true

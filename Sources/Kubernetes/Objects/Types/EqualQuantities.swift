@@ -1,8 +1,8 @@
 public import JSON
 
 extension JSONObject {
-  /// Returns the object with each quantity spelled as in `other`, where both have the same value.
-  /// `1Gi` and `1073741824` are both canonical, and changing one into the other is no change
+  /// Returns the object with each quantity written as in `other`, if both have the same value.
+  /// `1Gi` and `1073741824` are both canonical, and changing one to the other is not a change
   /// (apiequality.Semantic).
   public func withEqualQuantities(of other: JSONObject, kind: Kind) -> JSONObject {
     Schema.kubernetes.type(of: kind).map { adopting(other, $0) } ?? self

@@ -5,26 +5,27 @@ public final class FieldSchema: Sendable {
   public let name: String
   public let type: FieldType
   public let wire: Wire
-  /// Its protobuf type where `type` does not say it.
+  /// The protobuf type, if `type` does not determine it.
   public let wireType: String?
   /// OpenAPI's `required`.
   public let isRequired: Bool
-  /// Absent differs from zero (a pointer in Go).
+  /// Whether the field is a pointer in Go, so that missing differs from zero.
   public let isPointer: Bool
-  /// JSON leaves it out when it is zero or empty.
+  /// Whether JSON omits the field when it is zero or empty.
   public let omitsEmpty: Bool
   /// Whether JSON leaves out a struct that is zero (Go's `omitzero`).
   public let omitsZero: Bool
   /// How server-side apply merges a list; nil for anything else.
   public let list: ListKind?
-  /// Overrides whether server-side apply takes the object as a whole.
+  /// Overrides whether server-side apply treats the object as atomic.
   public let isAtomic: Bool?
   public let patch: PatchStrategy
-  /// The field that tells the elements of a list apart in a strategic merge patch.
+  /// The field that identifies the elements of a list in a strategic merge patch.
   public let mergeKey: String?
-  /// OpenAPI's `default`; `{}`, `""` and `0` only mark a field that is no pointer.
+  /// OpenAPI's `default`. The values `{}`, `""` and `0` only mark a non-pointer field.
   public let defaultValue: JSONValue?
-  /// What a text, or each element of a list or map, may be; empty where anything may.
+  /// The allowed values of a string, or of each element of a list or map. Empty if any value is
+  /// allowed.
   public let allowed: [String]
 
   init(
@@ -39,10 +40,10 @@ public final class FieldSchema: Sendable {
     (self.omitsZero, self.defaultValue, self.allowed) = (omitsZero, defaultValue, allowed)
   }
 
-  /// Where protobuf keeps the field.
+  /// The location of the field in the protobuf message.
   public enum Wire: Equatable, Sendable {
     case number(Int)
-    /// The fields that lead to it: all but the last are messages that JSON inlines.
+    /// A path of field numbers. All but the last are messages that JSON inlines.
     case nested([Int])
     /// Outside of the message: `apiVersion` and `kind`.
     case envelope
@@ -58,16 +59,16 @@ public final class FieldSchema: Sendable {
 
   /// `x-kubernetes-patch-strategy`
   public struct PatchStrategy: Equatable, Sendable {
-    /// Lists merge element by element; without it a list is replaced.
+    /// Whether a list is merged element by element instead of replaced.
     public var merges = false
-    /// A patch names the fields that stay.
+    /// Whether a patch lists the fields to retain.
     public var retainsKeys = false
-    /// An object is replaced, not merged.
+    /// Whether an object is replaced instead of merged.
     public var replaces = false
   }
 }
 
-/// What a field holds.
+/// The type of a field's value.
 public indirect enum FieldType: Equatable, Sendable {
   case string
   /// Base64 in JSON.
@@ -80,6 +81,6 @@ public indirect enum FieldType: Equatable, Sendable {
   /// A type of the schema, by its name.
   case object(String)
   case list(FieldType)
-  /// Texts to values.
+  /// A map with string keys.
   case map(FieldType)
 }

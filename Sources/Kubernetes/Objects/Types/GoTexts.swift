@@ -1,16 +1,16 @@
 import Base
 
-/// Go's layouts of a time (time.Parse), for the errors that users know from Kubernetes.
+/// A Go time layout (time.Parse), used to produce the same error messages as Kubernetes.
 struct GoTime {
   let example: String
   private let layout: String
   private let elements: [Element]
 
   private enum Element {
-    /// Digits between two bounds; Go's spelling in the layout and its word for them.
+    /// A number within a range, with its element in Go's layout and its name in Go's errors.
     case number(String, digits: Int, ClosedRange<Int>, String)
     case literal(String)
-    /// Six digits behind a point in MicroTime; else optional.
+    /// Fractional seconds: exactly six digits in MicroTime, and otherwise optional.
     case fraction(digits: Int)
     case zone
   }
@@ -24,7 +24,7 @@ struct GoTime {
     .number("05", digits: 2, 0...59, "second"),
   ]
 
-  /// meta/v1 Time, which also takes a fraction.
+  /// The layout of meta/v1 Time, which also accepts a fraction.
   static let seconds = GoTime(
     example: "2006-01-02T15:04:05Z", layout: "2006-01-02T15:04:05Z07:00",
     elements: date + [.fraction(digits: 0), .zone])
@@ -34,7 +34,7 @@ struct GoTime {
     example: "2006-01-02T15:04:05.000000Z", layout: "2006-01-02T15:04:05.000000Z07:00",
     elements: date + [.fraction(digits: 6), .zone])
 
-  /// Nil where the text is a time.
+  /// Returns Go's parse error, or nil if the text is a valid time.
   func error(in text: String) -> String? {
     var rest = Array(text.utf8)[...]
     var parts: [String: Int] = [:]
@@ -85,7 +85,8 @@ struct GoTime {
     byte >= UInt8(ascii: "0") && byte <= UInt8(ascii: "9")
   }
 
-  /// Nil without the digits that must be there; with none asked for, any number may stand there.
+  /// Returns the text after the fraction, or nil if the required digits are missing. If `digits` is
+  /// 0, any number of digits is accepted.
   private static func afterFraction(_ rest: ArraySlice<UInt8>, digits: Int) -> ArraySlice<UInt8>? {
     guard rest.first == UInt8(ascii: ".") || rest.first == UInt8(ascii: ",") else {
       return digits == 0 ? rest : nil
@@ -117,9 +118,10 @@ struct GoTime {
   }
 }
 
-/// encoding/base64 with padding.
+/// Validates padded Base64 as Go's encoding/base64 does.
 enum GoBase64 {
-  /// Where decoding stops; nil where the text is base 64. Line breaks are skipped.
+  /// Returns the offset at which decoding fails, or nil if the text is valid. Line breaks are
+  /// skipped.
   static func invalidByteOffset(in text: String) -> Int? {
     let bytes = Array(text.utf8)
     var digits = 0
@@ -133,7 +135,7 @@ enum GoBase64 {
     return digits % 4 == 0 ? nil : bytes.count - digits % 4
   }
 
-  /// `groupDigits`: digits of the last group before the padding at `offset`.
+  /// `groupDigits` is the number of digits in the last group before the padding at `offset`.
   private static func invalidPaddingOffset(_ bytes: [UInt8], _ offset: Int, _ groupDigits: Int)
     -> Int?
   {
@@ -158,7 +160,8 @@ enum GoBase64 {
 }
 
 extension Quantity {
-  /// The text matches Kubernetes' regular expression of a quantity, whatever its suffix means.
+  /// Returns whether the text matches the Kubernetes regular expression for a quantity, even if its
+  /// suffix is invalid.
   static func matchesPattern(_ text: String) -> Bool {
     var rest = Array(text.utf8)[...]
     if let first = rest.first, first == UInt8(ascii: "+") || first == UInt8(ascii: "-") {

@@ -1,11 +1,10 @@
 import Base
 
-/// The types of an API: what each object may hold, and how its parts merge.
+/// The types of an API: the fields of each object, and how they are merged.
 ///
-/// Data, not code: `schema/types.txt` has every built-in type, so that a further kind is
-/// a row there and nothing here.
+/// The built-in types are data in `schema/types.txt`, so a new kind needs only an entry there.
 public struct Schema: Sendable {
-  /// In the order of their names' bytes.
+  /// The types, sorted by the bytes of their names.
   public let types: [TypeSchema]
   private let indices: [String: Int]
   private let kinds: [String: Int]
@@ -13,7 +12,7 @@ public struct Schema: Sendable {
   /// The built-in types, parsed at the first use.
   public static let kubernetes = Schema(SchemaReader.types(of: KubernetesText.types))
 
-  /// Two types of one name are a programmer error.
+  /// Duplicate type names are a programmer error.
   private init(_ types: [TypeSchema]) {
     self.types = types.sorted { $0.name.compareBytes(to: $1.name) < 0 }
     var indices: [String: Int] = [:]
@@ -26,7 +25,8 @@ public struct Schema: Sendable {
     self.kinds = kinds
   }
 
-  /// `core.v1.Container`: the API package (`rbac.v1`), not the group, and the type.
+  /// Returns a type by a name such as `core.v1.Container`, which starts with the API package
+  /// (`rbac.v1`), not the group.
   public func type(_ name: String) -> TypeSchema? { indices[name].map { types[$0] } }
 
   /// The type of a kind; nil for a kind that the API does not have.
@@ -34,20 +34,20 @@ public struct Schema: Sendable {
     typeIndex(of: kind).map { types[$0] }
   }
 
-  /// As a manifest spells them: `apps/v1` and `Deployment`.
+  /// Returns the type for a manifest's fields, such as `apps/v1` and `Deployment`.
   public func type(apiVersion: String, kind: String) -> TypeSchema? {
     typeIndex(apiVersion: apiVersion, kind: kind).map { types[$0] }
   }
 
-  /// A type's place in `types`.
+  /// Returns a type's index in `types`.
   func typeIndex(_ name: String) -> Int? { indices[name] }
 
-  /// Returns the place of a kind's type. A custom kind has none, whatever it is called.
+  /// Returns the index of a kind's type, or nil for a custom kind, regardless of its name.
   func typeIndex(of kind: Kind) -> Int? {
     kind.isCustom ? nil : typeIndex(apiVersion: kind.apiVersion, kind: kind.name)
   }
 
-  /// Returns the place of the type that a manifest names.
+  /// Returns the index of the type that a manifest specifies.
   func typeIndex(apiVersion: String, kind: String) -> Int? {
     kinds["\(apiVersion)/\(kind)"] ?? kinds["*/\(kind)"]
   }
@@ -55,17 +55,18 @@ public struct Schema: Sendable {
 
 /// One type of an API.
 public final class TypeSchema: Sendable {
-  /// `apps.v1.DeploymentSpec`
+  /// The qualified name, such as `apps.v1.DeploymentSpec`.
   public let name: String
-  /// `apps/v1/Deployment`; `*/DeleteOptions` for a kind of every group. Empty for most types.
+  /// The kinds of this type, such as `apps/v1/Deployment`, or `*/DeleteOptions` for a kind in every
+  /// group. Empty for most types.
   public let kinds: [String]
   public let form: Form
-  /// Server-side apply takes it as a whole (`x-kubernetes-map-type: atomic`).
+  /// Whether server-side apply treats the type as atomic (`x-kubernetes-map-type: atomic`).
   public let isAtomic: Bool
   /// Whether the API's OpenAPI documents have it.
   public let isPublished: Bool
   public let hasProtobuf: Bool
-  /// In the order of their names' bytes; empty for every form but `.fields`.
+  /// The fields, sorted by the bytes of their names. Empty unless the form is `.fields`.
   public let fields: [FieldSchema]
   /// Messages whose fields JSON inlines.
   public let embedded: [Embedded]
@@ -96,14 +97,14 @@ public final class TypeSchema: Sendable {
   /// How JSON writes a value of the type.
   public enum Form: String, Hashable, Sendable {
     case fields
-    /// A text such as `500m`, or a number.
+    /// A string such as `500m`, or a number.
     case quantity
     case intOrString
     /// RFC 3339 in whole seconds; null when zero.
     case time
     /// RFC 3339 with six digits of a fraction; null when zero.
     case microTime
-    /// Go's: `1m30s`.
+    /// A Go duration, such as `1m30s`.
     case duration
     /// Any value at all.
     case any
@@ -114,16 +115,16 @@ public final class TypeSchema: Sendable {
     case schemaOrStrings
   }
 
-  /// One message within another that JSON does not show.
+  /// A nested message whose fields JSON inlines.
   public struct Embedded: Equatable, Sendable {
     public let number: Int
     public let type: String
   }
 
-  /// The field that says which of the others counts.
+  /// A union, in which a discriminator field selects one of the other fields.
   public struct Union: Equatable, Sendable {
     public let discriminator: String
-    /// Field and the discriminator's value for it.
+    /// The member fields, each with the discriminator value that selects it.
     public let members: [Member]
 
     public struct Member: Hashable, Sendable {
@@ -138,7 +139,7 @@ public final class TypeSchema: Sendable {
   /// Returns a field's index in `fields`. For so few names, this is faster than hashing.
   func index(ofField name: String) -> Int? { fieldNames.firstIndex { $0.hasBytes(of: name) } }
 
-  /// `DeploymentSpec`, as Go's messages name it.
+  /// The unqualified name, such as `DeploymentSpec`, as in Go's error messages.
   public var shortName: String {
     String(name[(name.lastIndex(of: ".").map(name.index(after:)) ?? name.startIndex)...])
   }

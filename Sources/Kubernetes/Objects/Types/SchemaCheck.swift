@@ -1,11 +1,12 @@
 import Base
 public import JSON
 
-/// Holds a value against its type. Any value may come: what does not fit is told, never trapped on.
+/// Validates a value against its schema type. It accepts any input and reports mismatches; it never
+/// traps.
 public struct SchemaCheck {
   private let schema: Schema
   private let requiresFields: Bool
-  /// Only what a decoder cannot read is a problem.
+  /// Whether only decoding errors are reported.
   private let onlyDecodes: Bool
   private let problemsMax: Int
   private var problems: [SchemaProblem] = []
@@ -17,15 +18,15 @@ public struct SchemaCheck {
     case key(String)
   }
 
-  /// What Go calls the place: the struct that holds it, and the names from the top.
+  /// The struct and field that contain a value, for Go-style error messages.
   private struct FieldLocation {
     let type: TypeSchema
     let field: FieldSchema
   }
 
-  /// At most `problemsMax` problems, in the order of the value; fields that are required and
-  /// missing come behind the others of their object. A null counts as absent, as in Go. Kubernetes'
-  /// decoding itself asks for no field: validation does.
+  /// Returns at most `problemsMax` problems, in document order. Missing required fields follow the
+  /// other problems of their object. Null is treated as missing, as in Go. In Kubernetes, required
+  /// fields are checked by validation, not by decoding.
   public static func problems(
     in object: JSONObject, type: TypeSchema, schema: Schema = .kubernetes,
     requiresFields: Bool = true, problemsMax: Int = 32
@@ -36,9 +37,8 @@ public struct SchemaCheck {
     return check.problems
   }
 
-  /// The first value that a decoder cannot read: of a wrong type, or of a form that its type does
-  /// not have. Unknown fields are none, however many there are, and neither are missing ones or
-  /// texts that validation refuses.
+  /// Returns the first value that cannot be decoded, because it has the wrong type or format.
+  /// Unknown fields, missing fields and strings that only validation rejects are not reported.
   public static func firstUndecodable(
     in object: JSONObject, type: TypeSchema, schema: Schema = .kubernetes
   ) -> SchemaProblem? {
@@ -152,7 +152,7 @@ public struct SchemaCheck {
 
   static let schemaProperties = "apiextensions.v1.JSONSchemaProps"
 
-  // MARK: - Texts
+  // MARK: - Strings
 
   private mutating func checkAllowed(_ text: String, _ field: FieldSchema) {
     guard !onlyDecodes, !field.allowed.isEmpty, !text.isEmpty,
@@ -255,7 +255,7 @@ public struct SchemaCheck {
     }
   }
 
-  /// `[]v1.Container`: the last part of the package, and the type.
+  /// Returns the Go name of a type, such as `[]v1.Container`.
   private func goType(_ type: FieldType) -> String {
     switch type {
     case .string: "string"
@@ -275,7 +275,7 @@ public struct SchemaCheck {
 // MARK: - Pruning
 
 extension SchemaCheck {
-  /// The object without the fields that its type does not have. Values of a wrong type stay.
+  /// Returns the object without unknown fields. Values of the wrong type are kept.
   public static func pruned(
     _ object: JSONObject, type: TypeSchema, schema: Schema = .kubernetes
   ) -> JSONObject {
@@ -327,7 +327,7 @@ extension SchemaCheck {
 }
 
 extension JSONValue {
-  /// Go's word for the kind of a JSON value.
+  /// Go's name for the kind of a JSON value.
   public var goKind: String {
     switch self {
     case .null: "null"
@@ -339,7 +339,7 @@ extension JSONValue {
     }
   }
 
-  /// The same; a number with its text.
+  /// Like `goKind`, but includes the text of a number.
   var goFound: String {
     if case .number(let number) = self { "number \(number.text)" } else { goKind }
   }

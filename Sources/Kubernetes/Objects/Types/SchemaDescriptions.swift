@@ -1,6 +1,6 @@
-/// What types and their fields are, a sentence each: for OpenAPI documents and `kubectl explain`.
+/// One-sentence descriptions of types and fields, for OpenAPI documents and `kubectl explain`.
 public struct SchemaDescriptions: Sendable {
-  /// By a type's name, or by type, space and field.
+  /// The descriptions, keyed by type name, or by type name, a space and field name.
   private let sentences: [String: String]
   private let schema: Schema
 
@@ -23,10 +23,10 @@ public struct SchemaDescriptions: Sendable {
     self.schema = schema
   }
 
-  /// `core.v1.Pod`; nil for a type that nothing is said about yet.
+  /// Returns the description of a type such as `core.v1.Pod`, or nil if it has none.
   public func type(_ name: String) -> String? { sentences[name] }
 
-  /// What the field is in that type; nil where nothing is said about it yet.
+  /// Returns the description of a field of a type, or nil if it has none.
   public func field(_ name: String, of type: String) -> String? {
     if let description = sentences["\(type) \(name)"] { return description }
     let isKind = schema.type(type).map { !$0.kinds.isEmpty } ?? false

@@ -1,12 +1,12 @@
 import Base
 public import JSON
 
-/// Texts that mean the same and are written differently: Go's decoders keep what they mean, so that
-/// Kubernetes answers with one spelling, whatever a user wrote.
+/// Normalizes strings that have several equivalent forms. Go's decoders keep only the value, so
+/// Kubernetes always responds with the canonical form, regardless of what a user wrote.
 extension TypeSchema {
-  /// The object as a typed decoder of Go holds it and writes it again: without nulls, bytes in
-  /// base 64 without line breaks, times in UTC and, but for MicroTime, in whole seconds, and
-  /// quantities as canonical strings.
+  /// Returns the object as Go would decode and re-encode it: without nulls, with bytes in Base64
+  /// without line breaks, with times in UTC and, except for MicroTime, in whole seconds, and with
+  /// canonical quantities.
   public func decoded(
     _ object: JSONObject, dropsNullEntries: Bool = false, schema: Schema = .kubernetes
   ) -> JSONObject {
@@ -29,7 +29,7 @@ extension TypeSchema {
         .map(Base64.encode)
     case .time: WallTime(rfc3339: text)?.rfc3339
     case .microTime:
-      // Six digits of a fraction stand behind the second: more than `WallTime` keeps.
+      // The six fractional digits are copied from the text, because `WallTime` has less precision.
       WallTime(rfc3339: text).map {
         $0.rfc3339.dropLast() + String(decoding: text.utf8.dropFirst(19).prefix(7), as: UTF8.self)
           + "Z"
@@ -37,8 +37,8 @@ extension TypeSchema {
     }
   }
 
-  /// The object with every quantity as a whole number of thousand millionths: objects that ask for
-  /// the same amounts are then equal (apiequality.Semantic).
+  /// Returns the object with every quantity as an integer number of billionths, so that objects
+  /// with the same amounts are equal (apiequality.Semantic).
   public func withPlainQuantities(
     _ object: JSONObject, schema: Schema = .kubernetes
   ) -> JSONObject {
@@ -49,7 +49,7 @@ extension TypeSchema {
   }
 }
 
-/// A text whose type gives it more than one spelling.
+/// A string type that has more than one form for the same value.
 enum SchemaLeaf {
   case bytes
   case time
@@ -57,11 +57,11 @@ enum SchemaLeaf {
   case quantity
 }
 
-/// Goes over an object along its type. Nil where nothing is to be spelled otherwise: then nothing
-/// is copied.
+/// Rewrites the leaf values of an object, guided by its type. The methods return nil if nothing
+/// changes, to avoid copies.
 private struct LeafRule {
   let schema: Schema
-  /// Nil for a text that stays.
+  /// Returns the new text of a leaf, or nil to leave it unchanged.
   let canonicalForm: (SchemaLeaf, String) -> String?
 
   func applied(to object: JSONObject, _ type: TypeSchema) -> JSONObject? {
@@ -118,8 +118,8 @@ private struct LeafRule {
 }
 
 extension JSONObject {
-  /// Whether a member may need another spelling. Most objects have none, and are then not traversed
-  /// with their types. `name` is that of the field that has this object.
+  /// Returns whether a member may not be in canonical form. Most objects have none, and then skip
+  /// the typed traversal. `name` is the field that contains this object.
   fileprivate func mayBeNonCanonical(under name: String) -> Bool {
     members.contains { $0.value.mayBeNonCanonical(named: $0.name, under: name) }
   }
@@ -147,7 +147,7 @@ extension JSONValue {
     case .number: return mayBeQuantity()
     case .string(let text):
       let bytes = text.utf8
-      // A time that is longer than one in UTC and whole seconds.
+      // A time that is longer than the canonical form in UTC with whole seconds.
       if bytes.count > 20, bytes.dropFirst(10).first == UInt8(ascii: "T") { return true }
       if bytes.first ?? .max <= UInt8(ascii: "9"), mayBeQuantity(),
         Quantity(text).map({ !$0.description.hasBytes(of: text) }) == true

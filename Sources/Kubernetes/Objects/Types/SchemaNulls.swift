@@ -1,14 +1,14 @@
 import JSON
 
-/// What a null means to Kubernetes' typed decoders. Every lane that takes an object from a user
-/// goes through this, by `decoded`: the API server's bodies and patches, server-side apply,
+/// Handles nulls as Kubernetes' typed decoders do. Every path that accepts an object from a user
+/// applies this through `decoded`: the API server's bodies and patches, server-side apply, and
 /// `keelson apply`.
 extension TypeSchema {
-  /// The object without its nulls: a field that is null counts as one that nobody wrote, and a null
-  /// in a map or a list is the zero of its type, as in Go: `{disk: null}` is `{disk: ""}`.
+  /// Returns the object without nulls. A null field is treated as unset, and a null in a map or a
+  /// list becomes the zero value of its type, as in Go: `{disk: null}` becomes `{disk: ""}`.
   ///
-  /// Fields that the type does not have, and values that may be anything, stay as they are.
-  /// `dropsEntries`: entries of maps go too, as kubectl leaves them out of what it sends.
+  /// Unknown fields and untyped values are unchanged. With `dropsEntries`, null map entries are
+  /// removed, as kubectl does before it sends an object.
   func withoutNulls(
     _ object: JSONObject, dropsEntries: Bool = false, schema: Schema = .kubernetes
   ) -> JSONObject {
@@ -85,8 +85,8 @@ extension JSONValue {
 }
 
 extension Schema {
-  /// What an object of the type has for members: a schema within a schema may stand where a list or
-  /// a boolean may. Nil where it may have any.
+  /// Returns the type that defines an object's members, or nil if any member is allowed. A nested
+  /// schema may appear wherever a list or a boolean may.
   fileprivate func membersType(of name: String) -> TypeSchema? {
     guard let type = type(name) else { return nil }
     switch type.form {

@@ -1,21 +1,21 @@
-/// One place where a value does not fit its type.
+/// A mismatch between a value and its schema type.
 public struct SchemaProblem: Error, Equatable, Sendable {
-  /// `spec.containers[0].name`; an entry of a map is `metadata.labels[app]`, as validation spells
-  /// it.
+  /// The field path as validation writes it: `spec.containers[0].name`, or `metadata.labels[app]`
+  /// for a map entry.
   public let path: String
   public let reason: Reason
 
   public enum Reason: Hashable, Sendable {
-    /// The type has no such field. `strictPath` is the path as strict decoding spells it, with the
-    /// entries of maps as fields.
+    /// The type has no such field. `strictPath` is the path as strict decoding writes it, with map
+    /// entries as fields.
     case unknownField(strictPath: String)
-    /// Another kind of value. `field` is Go's name of the place, `goType` Go's type for it.
+    /// The value has the wrong JSON type. `field` and `goType` are the field's name and type in Go.
     case wrongType(expected: String, found: String, field: String, goType: String)
-    /// A text that is not of the form its type has; in Kubernetes' words.
+    /// A string has the wrong format for its type. `text` is Kubernetes' error message.
     case malformed(expected: String, found: String, text: String)
-    /// A field that must be there is not.
+    /// A required field is missing.
     case missing(expected: String)
-    /// A text that is none of those that the field may have.
+    /// A string is not one of the field's allowed values.
     case unsupported(found: String, allowed: [String])
   }
 
@@ -39,7 +39,7 @@ public struct SchemaProblem: Error, Equatable, Sendable {
     }
   }
 
-  /// As kube-apiserver words it: Go's decoding errors, strict decoding's, or validation's.
+  /// The message that kube-apiserver returns, from Go's decoder, strict decoding or validation.
   public var kubernetesText: String {
     switch reason {
     case .unknownField(let strictPath): "unknown field \"\(strictPath)\""

@@ -107,7 +107,7 @@ enum SchemaReader {
       case "wire": options.wireType = value
       case "default": options.defaultValue = json(value)
       case "enum":
-        // The last option: its values may hold spaces.
+        // This is always the last option, because its values may contain spaces.
         let rest = words[index...].joined(separator: [UInt8(ascii: " ")])
         options.allowed = string(ArraySlice(rest)).dropFirst("enum=".count)
           .split(byte: "|", omittingEmptySubsequences: false).map(String.init)
@@ -204,7 +204,7 @@ enum SchemaReader {
 
   // MARK: - Words
 
-  /// `name=value`, or a name alone.
+  /// Parses `name=value`, or a name without a value.
   static func option(_ word: ArraySlice<UInt8>) -> (name: String, value: String) {
     guard let separator = word.firstIndex(of: UInt8(ascii: "=")) else { return (string(word), "") }
     return (string(word[..<separator]), string(word[(separator + 1)...]))

@@ -1,15 +1,16 @@
 public import JSON
 
 extension JSONObject {
-  /// As Kubernetes writes an object of the kind: without the empty fields that it leaves out, and
-  /// with those that it always writes. Objects that mean the same are equal in this form.
+  /// Returns the object as Kubernetes serializes it: without the empty fields that it omits, and
+  /// with those that it always writes. Semantically equal objects are equal in this form.
   public func inSerializedForm(of kind: Kind) -> JSONObject {
     var object = EmptyFields.removed(from: self, of: kind)
     AlwaysSerializedFields.kubernetes.complete(&object, of: kind)
     return object
   }
 
-  /// The object with these members in their written form; the others are in it already.
+  /// Returns the object with the named members in serialized form. The others must already be in
+  /// that form.
   public func inSerializedForm(of kind: Kind, changed names: Set<String>) -> JSONObject {
     let serialized = only(names).inSerializedForm(of: kind)
     var object = self
@@ -17,7 +18,8 @@ extension JSONObject {
     return object
   }
 
-  /// Both are equal in their written form. Only members that differ as they stand are compared so.
+  /// Returns whether both objects are equal in serialized form. Only members that differ literally
+  /// are normalized.
   public func isEquivalent(to other: JSONObject, of kind: Kind) -> Bool {
     let names =
       members.filter { other[$0.name] != $0.value }.map(\.name)
@@ -32,7 +34,7 @@ extension JSONObject {
 }
 
 extension StoredObject {
-  /// Writing `json` in the object's place would change nothing.
+  /// Returns whether replacing the object with `json` would change nothing.
   public func isEquivalent(to json: JSONObject) -> Bool {
     guard let kind = objectKey?.kind else { return self.json == json }
     return self.json.isEquivalent(to: json, of: kind)

@@ -1,11 +1,11 @@
-/// Where a value of the schema holds objects with fields of their own, by their places among the
-/// schema's types: what is asked of every object that is written looks up no names.
+/// The location of nested objects within a value, with their types as indices into the schema, so
+/// that per-write traversals need no name lookups.
 indirect enum TypeShape: Sendable {
   case object(Int)
   case list(TypeShape)
   case map(TypeShape)
 
-  /// Nil for a value without such objects. `typeIndices`: by the names of types.
+  /// Returns nil for a value without nested objects. `typeIndices` maps type names to indices.
   init?(_ type: FieldType, _ typeIndices: [String: Int]) {
     switch type {
     case .object(let name):
@@ -21,7 +21,7 @@ indirect enum TypeShape: Sendable {
     }
   }
 
-  /// The type whose objects it holds.
+  /// The index of the type of the nested objects.
   var typeIndex: Int {
     switch self {
     case .object(let typeIndex): typeIndex

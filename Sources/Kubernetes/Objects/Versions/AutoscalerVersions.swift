@@ -1,8 +1,9 @@
 import Base
 import JSON
 
-/// autoscaling/v1 knows one metric, the use of CPU. What else autoscaling/v2 has stands in
-/// annotations there (apis/autoscaling/v1/conversion.go).
+/// Converts HorizontalPodAutoscalers between versions. autoscaling/v1 has only the CPU utilization
+/// metric, and stores the other autoscaling/v2 fields in annotations
+/// (apis/autoscaling/v1/conversion.go).
 enum AutoscalerVersions {
   private static let metricsAnnotation = "autoscaling.alpha.kubernetes.io/metrics"
   private static let behaviorAnnotation = "autoscaling.alpha.kubernetes.io/behavior"
@@ -41,7 +42,7 @@ enum AutoscalerVersions {
       }
       status["currentMetrics"] = nil
       status["conditions"] = nil
-      // v1 never leaves them out.
+      // v1 always serializes these fields.
       for counter in ["currentReplicas", "desiredReplicas"] {
         status[counter] = status[counter] ?? 0
       }
@@ -59,7 +60,7 @@ enum AutoscalerVersions {
     object["metadata"] = .object(meta)
   }
 
-  /// The percentage of CPU, of a spec's `target` or a status's `current`.
+  /// Returns the CPU utilization percentage from a spec's `target` or a status's `current`.
   private static func cpuUtilization(_ metric: JSONValue, _ side: String) -> JSONValue? {
     guard metric["type"] == "Resource", metric["resource"]?["name"] == "cpu",
       let utilization = metric["resource"]?[side]?["averageUtilization"], !utilization.isNull
@@ -155,7 +156,7 @@ enum AutoscalerVersions {
     return result
   }
 
-  /// Nil where there is none, or it is no JSON.
+  /// Returns an annotation's value as JSON, or nil if it is missing or invalid.
   private static func annotation(_ name: String, of object: JSONObject) -> JSONValue? {
     guard let text = object["metadata"]?["annotations"]?[name]?.string else { return nil }
     return try? JSONValue(parsing: Bytes(text), options: JSONOptions(limitsCombiningMarks: true))
@@ -211,7 +212,7 @@ enum AutoscalerVersions {
       ]))
   }
 
-  /// The first that is there.
+  /// Returns a metric target from the first choice that has a value.
   private static func target(_ choices: (String, String, JSONValue?)...) -> JSONValue {
     for (type, name, value) in choices {
       if let value, !value.isNull {

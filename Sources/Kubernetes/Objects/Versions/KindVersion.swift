@@ -1,16 +1,18 @@
 public import JSON
 
-/// Kinds that are served in more versions than the one they are kept in: each version is a view of
-/// the one stored object.
+/// Converts objects between their storage version and other served versions. Each version is a view
+/// of the same stored object.
 ///
-/// What does not fit the other version's type is left as it is, for the schema's check to tell.
+/// Values that do not match the other version's type are left unchanged, for schema validation to
+/// report.
 public enum KindVersion {
-  /// The object in the version that a client asked for. `version` is of the object's own kind.
+  /// Returns the object in the version that a client requested. `version` must be a version of the
+  /// object's kind.
   public static func served(_ object: JSONObject, as version: Kind) -> JSONObject {
     convert(object, to: version)
   }
 
-  /// What a client says of an object in another version, in the version that is kept.
+  /// Converts a client's object to the storage version.
   public static func stored(_ object: JSONObject, of kind: Kind) -> JSONObject {
     convert(object, to: kind)
   }

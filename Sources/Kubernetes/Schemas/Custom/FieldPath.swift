@@ -1,7 +1,8 @@
 import JSON
 import Objects
 
-/// A walk keeps its place as parts, which become text only for an error.
+/// The current position of a traversal. It is stored as parts, which are formatted only for an
+/// error.
 struct FieldPath {
   private var parts: [Part]
 
@@ -11,7 +12,7 @@ struct FieldPath {
     case key(String)
   }
 
-  /// Kubernetes prints this for the path of the whole object.
+  /// The text that Kubernetes prints for the root path.
   static let rootText = "<nil>"
 
   init(_ base: String = "") { parts = base.isEmpty ? [] : [.field(base)] }
@@ -20,7 +21,7 @@ struct FieldPath {
 
   mutating func pop() { parts.removeLast() }
 
-  /// The text reads as `spec.ports[0].labels[app]`, and is empty at the root.
+  /// The path as text, such as `spec.ports[0].labels[app]`. It is empty at the root.
   var text: String {
     parts.reduce(into: "") { text, part in
       switch part {
@@ -31,7 +32,7 @@ struct FieldPath {
     }
   }
 
-  /// Returns the text of a path that goes on with `rest`, which may be empty.
+  /// Returns the text of this path followed by `rest`, which may be empty.
   func text(_ rest: String) -> String { Self.joined(text, rest) }
 
   static func joined(_ first: String, _ second: String) -> String {
@@ -39,17 +40,17 @@ struct FieldPath {
   }
 }
 
-/// Findings are the errors of a walk, together with the place that it has reached.
+/// Collects the errors of a traversal, and tracks its current path.
 struct FieldErrorCollector {
   var path: FieldPath
   var errors: [FieldError] = []
 
-  /// Nobody reads more errors than these, and an object can be wrong in very many places.
+  /// The limit on reported errors, because an object can have a very large number of them.
   static let errorsMax = 256
 
   init(at base: String = "") { path = FieldPath(base) }
 
-  /// Notes an error of the present place, or of `field` below it. `value` is in Go's notation.
+  /// Records an error at the current path, or at `field` below it. `value` is in Go's notation.
   mutating func report(
     _ type: FieldError.ErrorType, _ field: String = "", value: @autoclosure () -> String? = nil,
     _ detail: String = ""

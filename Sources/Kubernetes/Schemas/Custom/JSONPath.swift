@@ -8,12 +8,12 @@ public struct JSONPath: Sendable {
   enum Step: Sendable {
     case field(String)
     case children
-    /// This selects a value and everything within it.
+    /// Selects a value and all its descendants.
     case descendants
     case index(Int)
     case slice(start: Int?, end: Int?, stride: Int)
     case union([Step])
-    /// Without a comparison, it keeps the items in which the operand exists.
+    /// Without a comparison, a filter selects the items in which the operand exists.
     case filter(Operand, (Comparison, Operand)?)
   }
 
@@ -22,12 +22,12 @@ public struct JSONPath: Sendable {
     case path(JSONPath)
   }
 
-  /// A longer sign stands before the sign that it begins with.
+  /// A longer operator is listed before its prefix, so that it is matched first.
   enum Comparison: String, CaseIterable {
     case equal = "==", unequal = "!=", atMost = "<=", atLeast = ">=", less = "<", greater = ">"
   }
 
-  /// It fails for a text that is no path. The text has no braces around it.
+  /// Parses a path without enclosing braces. Returns nil if it is invalid.
   public init?(_ text: String) {
     var parser = JSONPathParser(text)
     guard let path = parser.parse() else { return nil }

@@ -1,11 +1,11 @@
 import JSON
 
-/// Reads the text of a `JSONPath`. Each function returns nil for wrong syntax.
+/// Parses a `JSONPath`. Each function returns nil on a syntax error.
 struct JSONPathParser {
   private var rest: Substring
   private var depth = 0
 
-  /// Filters may stand within filters up to this depth.
+  /// The maximum nesting depth of filters.
   private static let depthMax = 8
 
   init(_ text: String) { rest = text[...] }

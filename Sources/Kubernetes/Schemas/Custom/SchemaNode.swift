@@ -4,12 +4,12 @@ import JSON
 import Objects
 import Regex
 
-/// A node is the schema of one value, with the keywords that every walk needs read out. A keyword
-/// of a wrong type counts as absent.
+/// The schema of one value, with the commonly used keywords parsed. A keyword of the wrong type is
+/// treated as missing.
 final class SchemaNode: Sendable {
-  /// This is the schema as it was written.
+  /// The source JSON of the schema.
   let source: JSONObject
-  /// The type is nil where the schema has none, or one that OpenAPI does not know.
+  /// The type, or nil if the schema has none or an unknown one.
   let type: JSONType?
   let isRoot: Bool
   let isNullable: Bool
@@ -18,18 +18,18 @@ final class SchemaNode: Sendable {
   let preservesUnknownFields: Bool
   let defaultValue: JSONValue?
   let properties: Properties
-  /// These properties have a default. They stand in the order of the schema.
+  /// The properties that have a default, in schema order.
   let defaults: [(name: String, value: JSONValue)]
   let required: [String]
-  /// This is `additionalProperties` where that is a schema.
+  /// `additionalProperties`, if it is a schema.
   let entries: SchemaNode?
-  /// This is `additionalProperties` where that is a boolean.
+  /// `additionalProperties`, if it is a boolean.
   let allowsEntries: Bool?
   let items: SchemaNode?
   let listKind: ValueList.Kind
   let constraints: ValueConstraints?
   let features: Features
-  /// The rules of this node are compiled at their first use.
+  /// The rules of this node, which are compiled on first use.
   let rules: Deferred<[ValidationRule]>?
 
   /// The schemas of an object's fields. Names are compared by bytes, as in `JSONObject`.
@@ -41,7 +41,8 @@ final class SchemaNode: Sendable {
 
   enum JSONType: String, CaseIterable { case array, boolean, integer, number, object, string }
 
-  /// The contents tell what a node or any below it has, so that walks skip what is not theirs.
+  /// The features that a node or any of its descendants uses, so that traversals can skip
+  /// irrelevant subtrees.
   struct Features: OptionSet {
     let rawValue: UInt8
     static let defaults = Features(rawValue: 1)
@@ -50,7 +51,7 @@ final class SchemaNode: Sendable {
     static let embeddedResources = Features(rawValue: 8)
   }
 
-  /// The parser's bound on the depth of JSON bounds this recursion, and that of every walk.
+  /// The JSON parser's depth limit bounds this recursion, and that of every traversal.
   init(_ source: JSONObject, isRoot: Bool = false) {
     self.source = source
     self.isRoot = isRoot
@@ -89,17 +90,18 @@ final class SchemaNode: Sendable {
     rules = hasRules ? Deferred { ValidationRule.all(of: source, isRoot: isRoot) } : nil
   }
 
-  /// A resource has `apiVersion`, `kind` and `metadata`, whatever its schema says.
+  /// Whether the value is a resource, which has `apiVersion`, `kind` and `metadata` regardless of
+  /// its schema.
   var isResource: Bool { isRoot || isEmbedded }
 
   static let resourceFields = ["apiVersion", "kind", "metadata"]
 
-  /// Returns the schema of an object's member, and how the member is spelled in a path.
+  /// Returns the schema of an object's member, and its path component.
   func member(_ name: String) -> (node: SchemaNode, part: FieldPath.Part)? {
     properties[name].map { ($0, .field(name)) } ?? entries.map { ($0, .key(name)) }
   }
 
-  /// Visits a value and those of its parts whose schemas hold the wanted contents.
+  /// Visits a value and those of its descendants whose schemas use the given features.
   func visit(
     _ value: JSONValue, having requiredFeatures: Features, _ findings: inout FieldErrorCollector,
     _ body: (JSONValue, SchemaNode, inout FieldErrorCollector) -> Void
@@ -120,9 +122,9 @@ final class SchemaNode: Sendable {
   }
 }
 
-/// Limits are the keywords that restrict a value beyond its type. Most nodes have none.
+/// The keywords that restrict a value beyond its type. Most nodes have none.
 final class ValueConstraints: Sendable {
-  /// These bound the characters of a string, the items of a list and the members of an object.
+  /// The bounds on the characters of a string, the items of a list and the members of an object.
   let length: Count, items: Count, members: Count
   let minimum: Bound?, maximum: Bound?
   let multipleOf: JSONNumber?
@@ -176,14 +178,14 @@ extension JSONObject {
 }
 
 extension JSONNumber {
-  /// This is the number where it is an integer. `1.0` is one, as far as a double is exact.
+  /// The number as an integer, if it is one. `1.0` qualifies, within the exact range of a double.
   var exactInteger: Int64? {
     int64 ?? double.flatMap { $0.magnitude < 0x1p53 ? Int64(exactly: $0) : nil }
   }
 }
 
 extension JSONValue {
-  /// This turns `1.0` into `1`, and leaves any other value as it is.
+  /// The value with an integral number such as `1.0` converted to `1`. Other values are unchanged.
   var withNormalizedInteger: JSONValue {
     guard case .number(let number) = self, let exactInteger = number.exactInteger else {
       return self

@@ -7,14 +7,15 @@ public import Objects
 public final class StructuralSchema: Sendable {
   private let tree: Deferred<SchemaNode>
 
-  /// Any object is taken, because older releases stored definitions without checking them. Nothing
-  /// is read before its first use, so a definition without objects costs nothing here.
+  /// Accepts any object, because older releases stored definitions without validation. The schema
+  /// is parsed on first use, so a definition without objects costs nothing here.
   public init(_ openAPIV3Schema: JSONObject) {
     tree = Deferred { SchemaNode(openAPIV3Schema, isRoot: true) }
   }
 
-  /// Drops unknown fields, and nulls that are not nullable, from a whole object. Metadata is pruned
-  /// by the schema of ObjectMeta. The unknown fields are named in sorted order, as `spec.l[0].zz`.
+  /// Removes unknown fields, and nulls that are not nullable, from a complete object. Metadata is
+  /// pruned by the schema of ObjectMeta. The unknown fields are returned as sorted paths, such as
+  /// `spec.l[0].zz`.
   public func pruned(_ object: JSONObject) throws(UndecodableMetadata) -> (
     object: JSONObject, unknownFields: [String]
   ) {
@@ -23,8 +24,8 @@ public final class StructuralSchema: Sendable {
     return (pruned ?? object, pruning.unknownFields.sorted())
   }
 
-  /// Fills in the defaults of the fields that are absent from objects that are present.
-  /// If they exceed `defaultBytesMax`, the object is returned unchanged and `check` refuses it.
+  /// Sets the defaults of missing fields in existing objects. If they exceed `defaultBytesMax`, the
+  /// object is returned unchanged and `check` rejects it.
   public func defaulted(_ object: JSONObject) -> JSONObject { withDefaults(object) ?? object }
 
   /// The number of bytes that defaults may add to an object. Nested defaults grow exponentially.
@@ -36,9 +37,9 @@ public final class StructuralSchema: Sendable {
     return budget < 0 ? nil : result
   }
 
-  /// Checks values, list types, embedded resources and rules. An update passes where it leaves a
-  /// wrong value as it was; a rule that such a value breaks gives a warning. The root's metadata is
-  /// checked only as far as the schema speaks of it. `statusOnly` is for the status subresource.
+  /// Validates values, list types, embedded resources and rules. An update may leave an invalid
+  /// value unchanged; a rule that such a value violates produces a warning. The root's metadata is
+  /// checked only as far as the schema specifies it. `statusOnly` is for the status subresource.
   public func check(_ object: JSONObject, replacing old: JSONObject?, statusOnly: Bool = false) -> (
     errors: [FieldError], warnings: [String]
   ) {
@@ -80,7 +81,7 @@ public final class StructuralSchema: Sendable {
       + "correct the existing errors to complete validation")
 }
 
-/// This error says that the metadata of an object, or of a resource within it, has a wrong type.
+/// The metadata of an object, or of an embedded resource, has the wrong type.
 public struct UndecodableMetadata: Error {
   /// Kubernetes prints this after "cannot be handled as a Kind: ".
   public let text: String

@@ -2,24 +2,25 @@ import Base
 import JSON
 public import Objects
 
-/// The types that an API has at one revision: those that are built in, and those of the
+/// The types of an API at one revision: the built-in types, and those of the
 /// CustomResourceDefinitions in a view.
 ///
-/// A definition is read when it is first asked for, so that many of them slow no start down.
+/// A definition is parsed on first use, so that a large number of them does not slow startup.
 public struct APITypes: Sendable {
-  /// They are keyed by the definitions' names, which are `<plural>.<group>`.
+  /// The custom resources by definition name, which is `<plural>.<group>`.
   private var resources: [String: Deferred<CustomResource>] = [:]
-  /// It holds the names of each group's definitions.
+  /// The names of each group's definitions.
   private var names: [String: Set<String>] = [:]
   private var derivedValues = DerivedValueCache()
 
-  /// Makes the types of an API without definitions.
+  /// Creates the types of an API without definitions.
   public init() {}
 
   // MARK: - Definitions
 
-  /// Takes a definition that came, changed or, where `object` is nil, went. One whose group has no
-  /// dot is left out: an older release stored such definitions, and no key can name their objects.
+  /// Adds or updates a definition, or removes it if `object` is nil. A definition whose group has
+  /// no dot is ignored: an older release stored such definitions, and no key can refer to their
+  /// objects.
   public mutating func update(_ name: String, _ object: StoredObject?) {
     guard let group = Self.group(ofDefinition: name) else { return }
     derivedValues = DerivedValueCache()
@@ -33,13 +34,13 @@ public struct APITypes: Sendable {
     names[group, default: []].insert(name)
   }
 
-  /// Returns the group in a definition's name; nil where that can be no custom group.
+  /// Returns the group in a definition's name, or nil if it is not a valid custom group.
   public static func group(ofDefinition name: String) -> String? {
     let group = name.drop { $0 != "." }.dropFirst()
     return group.contains(".") ? String(group) : nil
   }
 
-  /// The groups that have definitions, served or not, are in the order of their names.
+  /// The sorted names of the groups that have definitions, served or not.
   public var customGroups: [String] { names.keys.sorted() }
 
   public func hasDefinitions(in group: String) -> Bool { names[group] != nil }
@@ -51,14 +52,14 @@ public struct APITypes: Sendable {
     kind.isCustom ? self[definition: "\(kind.plural).\(kind.group)"] : nil
   }
 
-  /// Returns a group's definitions, served or not, in the order of their names.
+  /// Returns a group's definitions, served or not, sorted by name.
   public func definitions(in group: String) -> [CustomResource] {
     (names[group] ?? []).sorted().compactMap { self[definition: $0] }
   }
 
   // MARK: - Resources and kinds
 
-  /// Returns what is served under `/apis/<group>/<version>/<plural>`.
+  /// Returns the resource that is served under `/apis/<group>/<version>/<plural>`.
   public func resource(group: String, version: String, plural: String) -> Resource? {
     if let builtIn = ResourceTable.kubernetes.resource(
       group: group, version: version, plural: plural)
@@ -70,7 +71,7 @@ public struct APITypes: Sendable {
     }
   }
 
-  /// The table has every resource that is served. Those that are built in come first.
+  /// All served resources, built-in ones first.
   public var table: ResourceTable {
     derived { types in
       let custom = types.customGroups.flatMap { types.definitions(in: $0).flatMap(\.served) }
@@ -78,32 +79,32 @@ public struct APITypes: Sendable {
     }
   }
 
-  /// Each established definition has one kind here, in the version that it stores.
+  /// The storage version of the kind of each established definition.
   public var customKinds: [Kind] {
     derived { types in
       types.customGroups.flatMap { types.definitions(in: $0).compactMap(\.storageKind) }
     }
   }
 
-  /// Returns the kept kind that an owner reference or a scale target names. For a custom kind any
-  /// version of the group counts, since references outlive versions.
+  /// Returns the stored kind that an owner reference or a scale target specifies. For a custom
+  /// kind, any version of the group matches, because references outlive versions.
   public func storedKind(apiVersion: String, name: String) -> Kind? {
     if let kind = Kind.stored(apiVersion: apiVersion, name: name) { return kind }
     let group = String(apiVersion.prefix { $0 != "/" })
     return definitions(in: group).lazy.compactMap(\.storageKind).first { $0.name == name }
   }
 
-  /// Returns the one value of its type that is made of these types, such as the documents of
-  /// discovery. It is made at the first call after a definition has changed. It must not hold the
-  /// types themselves, or neither would ever be freed.
+  /// Returns a cached value that is derived from these types, such as the discovery documents. One
+  /// value is cached for each type, and recomputed after a definition changes. The value must not
+  /// retain these types, which would create a reference cycle.
   public func derived<Value: Sendable>(_ make: (APITypes) -> Value) -> Value {
     derivedValues.value { make(self) }
   }
 }
 
 extension APITypes {
-  /// Returns a custom object of a view with the kind of its own version. Any other object, and one
-  /// whose definition is gone, is returned as it is.
+  /// Returns a custom object from a view with the kind of its own version. Any other object, and
+  /// one whose definition was deleted, is returned unchanged.
   public func typed(_ object: StoredObject) -> StoredObject {
     guard let kind = object.objectKey?.kind, kind.isCustom, kind.custom == nil,
       let versionKind = self[kind]?.kind(of: object.json),

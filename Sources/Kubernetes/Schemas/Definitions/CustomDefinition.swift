@@ -2,25 +2,25 @@ import Base
 public import JSON
 public import Objects
 
-/// What a stored CustomResourceDefinition says, without its schemas, which are read at their first
-/// use. A field of another type than its own counts as absent.
+/// A parsed CustomResourceDefinition. Its schemas are parsed on first use. A field of the wrong
+/// type is treated as missing.
 public final class CustomDefinition: Sendable {
   public let object: StoredObject
   public let group: String
   public let plural: String
   public let isNamespaced: Bool
-  /// The spec asks for these names.
+  /// The names that the spec requests.
   public let requested: DefinedNames
-  /// The status grants these names, and the kind is served by them.
+  /// The accepted names from the status, under which the kind is served.
   public let accepted: DefinedNames
   public let isEstablished: Bool
-  /// They are in the order of discovery, the preferred one first.
+  /// The versions in discovery order, the preferred one first.
   public let versions: [DefinedVersion]
   public let storage: DefinedVersion?
-  /// This is `spec.conversion.webhook`. Without one, versions differ only in their `apiVersion`.
+  /// `spec.conversion.webhook`. Without a webhook, versions differ only in their `apiVersion`.
   public let webhook: JSONObject?
 
-  /// A create is refused in these words once the definition is being deleted.
+  /// The error message for a create while the definition is being deleted.
   public static let terminatingMessage =
     "create not allowed while custom resource definition is terminating"
 

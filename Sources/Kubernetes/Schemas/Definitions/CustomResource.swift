@@ -1,16 +1,16 @@
 public import JSON
 public import Objects
 
-/// The kinds and resources that one CustomResourceDefinition brings.
+/// The kinds and resources that one CustomResourceDefinition defines.
 public final class CustomResource: Sendable {
   public let definition: CustomDefinition
-  /// There is one for each version, served or not. It is empty until the definition is established.
+  /// The kind of each version, served or not. Empty until the definition is established.
   public let kinds: [Kind]
-  /// The versions that are served are in the order of discovery, the preferred one first.
+  /// The served versions in discovery order, the preferred one first.
   public let served: [Resource]
-  /// New objects are stored in this version. It is nil until the definition is established.
+  /// The version in which new objects are stored, or nil until the definition is established.
   public let storageKind: Kind?
-  /// Other targets keep here what they make of this state of the definition.
+  /// A cache for values that other modules derive from this revision of the definition.
   public let derivedValues = DerivedValueCache()
 
   init(_ object: StoredObject) {
@@ -47,8 +47,8 @@ public final class CustomResource: Sendable {
     return subresources
   }
 
-  /// Returns the version that an object is written in. For one that the definition has dropped, it
-  /// returns the version that is stored now, so that the object can still be read and deleted.
+  /// Returns the kind for an object's version. If the definition no longer has that version,
+  /// returns the storage version, so that the object can still be read and deleted.
   public func kind(of object: JSONObject) -> Kind? {
     let apiVersion = object["apiVersion"]?.string
     return kinds.first { $0.apiVersion == apiVersion } ?? storageKind

@@ -2,14 +2,14 @@ import Base
 public import JSON
 public import Objects
 
-/// One version of a custom kind, as its `Kind` carries it: it says how objects look in this
-/// version, and how they are stored.
+/// One version of a custom kind, referenced by its `Kind`. It converts objects between this version
+/// and the stored form.
 ///
 ///     stored version --its defaults, its pruning--> conversion --pruning--> this version
 ///     this version --conversion--> pruning --members sorted--> storage version
 ///
 /// A conversion sets `apiVersion`, unless the definition has a webhook. Only an API server can call
-/// that, and it does so before it comes here.
+/// the webhook, and it does so before it calls these methods.
 public final class CustomVersion: KindDefinition {
   public let version: DefinedVersion
   public let definition: CustomDefinition
@@ -21,12 +21,13 @@ public final class CustomVersion: KindDefinition {
     apiVersion = "\(definition.group)/\(version.name)"
   }
 
-  /// New objects are stored with this `apiVersion`.
+  /// The `apiVersion` with which new objects are stored.
   public var storageAPIVersion: String {
     "\(definition.group)/\((definition.storage ?? version).name)"
   }
 
-  /// Tells whether it takes the webhook to turn an object of that `apiVersion` into this version.
+  /// Returns whether converting an object of the given `apiVersion` to this version requires the
+  /// webhook.
   public func needsWebhook(from other: String?) -> Bool {
     definition.webhook != nil && other != apiVersion
   }
@@ -39,34 +40,34 @@ public final class CustomVersion: KindDefinition {
     return storedVersion.normalized(stored)
   }
 
-  /// Returns a stored object as this version shows it.
+  /// Returns a stored object as it is served in this version.
   public func served(_ stored: JSONObject) -> JSONObject {
     let object = read(stored)
     return object["apiVersion"]?.string == apiVersion ? object : converted(object)
   }
 
-  /// Returns an object as one of this version, without the fields that this version lacks.
+  /// Returns an object converted to this version, without the fields that this version lacks.
   public func converted(_ object: JSONObject) -> JSONObject {
     var object = object
     object["apiVersion"] = .string(apiVersion)
     return version.pruned(object)
   }
 
-  /// Returns an object of this version as it is stored. Members are in the order of their names, as
-  /// Kubernetes answers them. Where it takes the webhook, the object stays in this version.
+  /// Returns an object of this version in its stored form. Members are sorted by name, as in
+  /// Kubernetes' responses. If conversion requires the webhook, the object stays in this version.
   public func stored(_ object: JSONObject) -> JSONObject {
     var object = object
     if let storage = definition.storage, storage !== version, definition.webhook == nil {
       object["apiVersion"] = .string(storageAPIVersion)
       object = storage.normalized(object)
     } else if version.hasStatus, object["status"] == nil {
-      // A new object has lost its status, and is read without being given defaults again.
+      // The status of a new object has been cleared, and defaults are not applied again on read.
       object["status"] = version.schema.defaulted(JSONObject())["status"]
     }
     return JSONValue.object(object).sorted.object ?? object
   }
 
-  /// Returns what every request for a deprecated version is warned of.
+  /// The warning for every request to a deprecated version, or nil if it is not deprecated.
   public var deprecation: String? {
     guard version.isDeprecated else { return nil }
     if let warning = version.deprecationWarning { return warning }
@@ -80,20 +81,20 @@ public final class CustomVersion: KindDefinition {
 }
 
 extension Kind {
-  /// It is nil for a kind that is built in, and for the kind of a key.
+  /// The custom version, or nil for a built-in kind and for the kind of a key.
   public var custom: CustomVersion? { isCustom ? definition as? CustomVersion : nil }
 
-  /// Its objects have a status, which is written apart from the rest.
+  /// Whether the kind's objects have a status that is written separately.
   public var hasStatus: Bool {
     custom?.version.hasStatus ?? (Schema.kubernetes.type(of: self)?.field("status") != nil)
   }
 
-  /// Lists of its objects have this `kind`.
+  /// The `kind` of a list of these objects.
   public var listName: String { custom?.definition.accepted.listKind ?? "\(name)List" }
 }
 
 extension StoredObject {
-  /// Returns the same state of a custom object, with other content and with a kind that carries its
+  /// Returns the same revision of a custom object, with new content and a kind that references its
   /// definition.
   public func retyped(as kind: Kind, _ json: JSONObject) -> StoredObject {
     guard let key = objectKey else { return self }

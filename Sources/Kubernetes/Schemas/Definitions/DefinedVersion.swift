@@ -8,18 +8,18 @@ public final class DefinedVersion: Sendable {
   public let isServed: Bool
   public let isStored: Bool
   public let isDeprecated: Bool
-  /// The definition's author may word the warning for a deprecated version.
+  /// The custom warning for a deprecated version, if the definition has one.
   public let deprecationWarning: String?
-  /// The status is written through its own subresource, and only there.
+  /// Whether the status is written only through its own subresource.
   public let hasStatus: Bool
   public let scale: ScalePaths?
-  /// Field selectors may name these, such as `spec.color`.
+  /// The fields that field selectors may use, such as `spec.color`.
   public let selectableFields: [String]
-  /// These are its `additionalPrinterColumns`.
+  /// The version's `additionalPrinterColumns`.
   public let columns: [JSONValue]
   private let readSchema: @Sendable () -> JSONObject
   private let structural: Deferred<StructuralSchema>
-  /// Other targets keep here what they make of this version, such as its merge shapes.
+  /// A cache for values that other modules derive from this version, such as its `MergeShapes`.
   public let derivedValues = DerivedValueCache()
 
   init(_ json: JSONValue, at index: Int, of definition: StoredObject) {
@@ -42,7 +42,8 @@ public final class DefinedVersion: Sendable {
     structural = Deferred { StructuralSchema(read()) }
   }
 
-  /// Reads `openAPIV3Schema` anew from the definition's text, which may be a megabyte long.
+  /// `openAPIV3Schema`, parsed on each access from the definition's text, which may be a megabyte
+  /// long.
   public var schemaJSON: JSONObject { readSchema() }
 
   public var schema: StructuralSchema { structural.value }
@@ -56,11 +57,12 @@ public final class DefinedVersion: Sendable {
     return .object(name: name, fields: fields)
   }
 
-  /// Drops what the schema does not know. An object with unreadable metadata stays as it is.
+  /// Removes the fields that the schema does not declare. An object with invalid metadata is
+  /// unchanged.
   func pruned(_ object: JSONObject) -> JSONObject {
     (try? schema.pruned(object).object) ?? object
   }
 
-  /// Prunes an object, and gives it its defaults.
+  /// Prunes an object, and applies its defaults.
   public func normalized(_ object: JSONObject) -> JSONObject { schema.defaulted(pruned(object)) }
 }

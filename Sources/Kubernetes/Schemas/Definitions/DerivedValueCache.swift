@@ -1,11 +1,11 @@
 import Base
 
-/// Keeps one value of each type that is made of something immutable.
+/// Caches one value of each type that is derived from an immutable owner.
 public final class DerivedValueCache: Sendable {
   private let values = Guarded<[ObjectIdentifier: any Sendable]>([:])
 
-  /// Returns the value of this type, which `make` gives at the first call. It must not hold the
-  /// owner of these derivations, or neither would ever be freed.
+  /// Returns the value of this type, which `make` computes on the first call. The value must not
+  /// retain the owner of this cache, which would create a reference cycle.
   public func value<Value: Sendable>(_ make: () -> Value) -> Value {
     let key = ObjectIdentifier(Value.self)
     if let cached = values.with({ $0[key] }) as? Value { return cached }

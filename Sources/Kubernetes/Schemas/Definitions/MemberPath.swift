@@ -2,7 +2,7 @@ import Base
 public import JSON
 import Objects
 
-/// Names one field by the members that lead to it, such as `.spec.replicas`.
+/// The path of a field as a sequence of member names, such as `.spec.replicas`.
 public struct MemberPath: Hashable, Sendable {
   public let text: String
   private let names: [String]
@@ -17,12 +17,12 @@ public struct MemberPath: Hashable, Sendable {
     names.reduce(JSONValue?.some(.object(object))) { $0?[$1] }
   }
 
-  /// Sets the field, and makes the objects that lead to it.
+  /// Sets the field, and creates any missing parent objects.
   public func set(_ value: JSONValue, in object: inout JSONObject) {
     Self.set(value, at: names.prefix(Self.depthMax), in: &object)
   }
 
-  /// No object that a parser takes is deeper.
+  /// The parsers do not accept deeper objects.
   private static let depthMax = 256
 
   private static func set(

@@ -1,7 +1,7 @@
 public import JSON
 public import Objects
 
-/// Says where a custom object keeps what its scale subresource shows.
+/// The fields of a custom object that its scale subresource exposes.
 public struct ScalePaths: Sendable {
   public let specReplicas: MemberPath
   public let statusReplicas: MemberPath
@@ -13,7 +13,7 @@ public struct ScalePaths: Sendable {
     selector = json["labelSelectorPath"]?.string.map(MemberPath.init)
   }
 
-  /// Returns what keeps an object from being shown as a Scale (apiextensions
+  /// Returns the errors that prevent serving an object as a Scale (apiextensions
   /// customResourceValidator).
   public func errors(in object: JSONObject) -> [FieldError] {
     var errors = [specReplicas, statusReplicas].compactMap { path -> FieldError? in

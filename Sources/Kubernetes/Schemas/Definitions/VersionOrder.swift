@@ -10,7 +10,7 @@ public enum VersionOrder {
     }
   }
 
-  /// Returns maturity, major and minor number; nil for a name of another form.
+  /// Returns the maturity, major and minor number, or nil for a name of another form.
   private static func rank(_ name: String) -> (Int, Int, Int)? {
     guard name.hasPrefix("v") else { return nil }
     let digits = name.dropFirst().prefix(while: \.isNumber)

@@ -5,7 +5,7 @@ public import Objects
 /// Merges a partial object as server-side apply does, but without field managers.
 public enum ApplyConfiguration {
   /// The error for a configuration that would replace an atomic list, map or struct, and so lose
-  /// the parts that it does not name.
+  /// the parts that it does not specify.
   public struct AtomicFieldError: Error {
     public let path: String
   }

@@ -1,16 +1,16 @@
 import Base
 
-/// Why server-side apply refuses a configuration; kube-apiserver's codes, reasons and texts.
+/// A server-side apply error, with kube-apiserver's status codes, reasons and messages.
 public enum ApplyFailure: Error, Equatable, Sendable {
   /// 400 BadRequest
   case badRequest(String)
-  /// 500 without a reason: the configuration does not fit its type.
+  /// 500 without a reason: the configuration does not match its type.
   case typeMismatch(String)
-  /// 409 Conflict: others have set what the configuration wants otherwise. In the order of the
-  /// managers, then of the paths; not empty.
+  /// 409 Conflict: other managers own fields that the configuration changes. The list is not empty,
+  /// and is sorted by manager and then by path.
   case conflicts([Conflict])
 
-  /// One field that another manager has with another value.
+  /// A field that another manager owns with a different value.
   public struct Conflict: Hashable, Sendable {
     public let manager: FieldManager
     public let path: [PathElement]
@@ -40,15 +40,15 @@ extension ApplyFailure {
 }
 
 extension ApplyFailure.Conflict {
-  /// The cause's message; its type is `FieldManagerConflict`.
+  /// The message of the status cause, whose type is `FieldManagerConflict`.
   public var message: String { "conflict with \(manager.text)" }
 
-  /// `.spec.replicas`
+  /// The field path, such as `.spec.replicas`.
   public var field: String { FieldSet.text(of: path) }
 }
 
 extension FieldManager {
-  /// `"kubectl" with subresource "scale" using apps/v1`
+  /// The manager as it appears in messages: `"kubectl" with subresource "scale" using apps/v1`.
   fileprivate var text: String {
     var text = GoText.quoted(name)
     if !subresource.isEmpty { text += " with subresource \(GoText.quoted(subresource))" }

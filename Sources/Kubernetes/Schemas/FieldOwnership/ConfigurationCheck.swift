@@ -1,15 +1,16 @@
 import Base
 import JSON
 
-/// What in a configuration does not fit its type, so that it cannot be applied; in
-/// structured-merge-diff's words (typed validation).
+/// Validates an apply configuration against its type, with structured-merge-diff's messages (typed
+/// validation).
 struct ConfigurationCheck {
   private let walker: FieldWalker
   private var path: [PathElement] = []
   private var problems: [String] = []
   private static let problemsMax = 32
 
-  /// Nil for a good one. Several problems come as a list of lines.
+  /// Returns the error message, or nil if the configuration is valid. Several errors are listed on
+  /// separate lines.
   static func problem(
     in object: JSONObject, _ shape: MergeShape, _ walker: FieldWalker
   ) -> String? {
@@ -24,7 +25,7 @@ struct ConfigurationCheck {
     self.walker = walker
   }
 
-  /// Kubernetes shows the values of custom objects in other words.
+  /// Whether the object is of a custom kind, whose values Kubernetes formats differently in errors.
   private var isCustom: Bool { walker.shapes.root != nil }
 
   private mutating func check(_ value: JSONValue, _ shape: MergeShape) {
@@ -146,7 +147,7 @@ extension JSONValue {
     }
   }
 
-  /// As structured-merge-diff shows a value that does not fit.
+  /// The value as structured-merge-diff prints it in a type error.
   fileprivate var goValue: String {
     let inner =
       switch self {

@@ -2,7 +2,8 @@ import Base
 import JSON
 
 extension FieldWalker {
-  /// The live object with what the configuration names put over it (structured-merge-diff Merge).
+  /// Returns the live object with the configuration's fields merged into it (structured-merge-diff
+  /// Merge).
   func merged(_ configuration: JSONObject, into live: JSONObject, _ shape: MergeShape) -> JSONObject
   {
     merged(.object(configuration), into: .object(live), shape).object ?? live
@@ -11,7 +12,7 @@ extension FieldWalker {
   private func merged(
     _ applied: JSONValue, into live: JSONValue, _ shape: MergeShape
   ) -> JSONValue {
-    // A null names no entries, so it leaves those of other managers in place.
+    // A null specifies no entries, so it leaves those of other managers in place.
     if applied.isNull, isGranular(shape), !live.isEmptyContainer { return live }
     switch (childShapes(shape, applied), applied) {
     case (.members(let fields, let rest), .object(let applied)):
@@ -30,8 +31,8 @@ extension FieldWalker {
     }
   }
 
-  /// Elements of both come in the order of the configuration; an element that only the live list
-  /// has stays before the next one of both that it was before.
+  /// Merges two lists. Elements in both follow the order of the configuration. An element that is
+  /// only in the live list stays before the shared element that followed it.
   private func merged(
     _ applied: [JSONValue], into live: [JSONValue], _ keys: [MergeShape.Key]?,
     _ element: MergeShape
@@ -110,8 +111,8 @@ extension FieldWalker {
     }
   }
 
-  /// With the fields of types that lead to a member: who owns `spec.replicas` holds `spec`, but who
-  /// owns an entry of a map does not hold the map (fieldpath EnsureNamedFieldsAreMembers).
+  /// Adds the struct fields that lead to a member: the owner of `spec.replicas` also holds `spec`,
+  /// but the owner of a map entry does not hold the map (fieldpath EnsureNamedFieldsAreMembers).
   func includingParentFields(_ set: FieldSet, _ shape: MergeShape) -> FieldSet {
     let (fields, rest): (MergeShapes.Fields?, MergeShape) =
       switch shape {

@@ -1,8 +1,8 @@
 import JSON
 
-/// What a write changes (structured-merge-diff Compare).
+/// The fields that a write changes or removes (structured-merge-diff Compare).
 struct FieldComparison: Equatable {
-  /// New, or of another value.
+  /// The fields that were added or have a different value.
   private(set) var changed = FieldSet()
   private(set) var removed = FieldSet()
 
@@ -15,7 +15,7 @@ struct FieldComparison: Equatable {
     removed = difference.removed
   }
 
-  /// Without what is at or below these paths.
+  /// Returns the comparison without these paths and everything below them.
   func removing(_ excluded: FieldSet) -> FieldComparison {
     var rest = self
     rest.changed = changed.removing(excluded)
@@ -37,11 +37,11 @@ extension FieldWalker {
   }
 }
 
-/// Two values side by side.
+/// Compares two values recursively.
 private struct Comparer {
   let walker: FieldWalker
 
-  /// Of one value: whether it differs itself, and what differs below it.
+  /// Whether a value itself differs, and which fields below it differ.
   struct Difference {
     var isChanged = false
     var isRemoved = false
@@ -90,7 +90,7 @@ private struct Comparer {
   }
 
   private func compare(_ old: JSONValue?, _ new: JSONValue?, _ shape: MergeShape) -> Difference {
-    // Most of an object stays as it was, and is told so without a walk.
+    // Most of an object is unchanged, which an equality check detects without a traversal.
     guard old != new else { return .none }
     let isEmpty = (old?.isEmptyContainer ?? true) && (new?.isEmptyContainer ?? true)
     if isEmpty { return leaf(old, new) }
@@ -126,7 +126,8 @@ private struct Comparer {
     }
   }
 
-  /// How both open; nil where they are compared as a whole. A null is of any form.
+  /// Returns how to descend into both values, or nil if they are compared atomically. A null
+  /// matches any form.
   private func children(
     _ old: JSONValue?, _ new: JSONValue?, _ shape: MergeShape
   ) -> FieldWalker.ChildShapes? {
@@ -157,7 +158,7 @@ private struct Comparer {
       if old.count <= 1, new.count <= 1 {
         parts.add(path, compare(old.first?.value, new.first?.value, element))
       } else if old.map(\.value) != new.map(\.value) {
-        // Elements with the same key cannot be told apart, so they count as one.
+        // Elements with the same key are indistinguishable, so they are treated as one.
         parts.add(path, new.isEmpty ? .removal : .change)
       }
     }

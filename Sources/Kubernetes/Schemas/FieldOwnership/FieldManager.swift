@@ -1,11 +1,11 @@
-/// Who a write's fields belong to afterwards (meta/v1 ManagedFieldsEntry).
+/// The identity of a writer, which owns the fields that it writes (meta/v1 ManagedFieldsEntry).
 public struct FieldManager: Hashable, Sendable {
-  /// `kubectl-create`, `kube-controller-manager`; at most 128 bytes.
+  /// The name, such as `kubectl-create` or `kube-controller-manager`, of at most 128 bytes.
   public var name: String
   public var operation: Operation
-  /// `status`, `scale`; empty for the object itself.
+  /// The subresource, such as `status` or `scale`. Empty for the object itself.
   public var subresource: String
-  /// The version that the writer speaks: `apps/v1`.
+  /// The API version that the writer uses, such as `apps/v1`.
   public var apiVersion: String
 
   public enum Operation: String, Hashable, Sendable {

@@ -1,17 +1,17 @@
 import Base
 public import JSON
 
-/// Fields of an object, each named by its path (structured-merge-diff fieldpath.Set).
+/// A set of field paths of an object (structured-merge-diff fieldpath.Set).
 ///
-/// A path may be of the set with or without the paths below it: who owns `spec.replicas` does not
-/// own `spec`.
+/// A path can be a member independently of the paths below it: the owner of `spec.replicas` does
+/// not own `spec`.
 public struct FieldSet: Hashable, Sendable {
-  /// In the order of their elements; none is empty.
+  /// The non-empty nodes, sorted by element.
   private(set) var nodes: [Node]
 
   struct Node: Hashable, Sendable {
     var element: PathElement
-    /// The path up to here is of the set itself.
+    /// Whether the path to this node is itself a member of the set.
     var isMember: Bool
     var children: FieldSet
 
@@ -59,7 +59,7 @@ public struct FieldSet: Hashable, Sendable {
     self.init(sets.flatMap(\.nodes))
   }
 
-  /// One path; it must not be empty.
+  /// Creates a set with one path, which must not be empty.
   public init(path: [PathElement]) {
     precondition(!path.isEmpty, "a path leads somewhere")
     var set = FieldSet()
@@ -71,7 +71,7 @@ public struct FieldSet: Hashable, Sendable {
 
   public var isEmpty: Bool { nodes.isEmpty }
 
-  /// The node of exactly this element.
+  /// Returns the node for this element.
   subscript(element: PathElement) -> Node? {
     var low = 0
     var high = nodes.count
@@ -91,7 +91,7 @@ public struct FieldSet: Hashable, Sendable {
     return path.reduce(Optional(root)) { $0?.children[$1] }?.isMember ?? false
   }
 
-  /// Every path of the set, in its order.
+  /// All paths of the set, in order.
   public var paths: [[PathElement]] {
     nodes.flatMap { node in
       (node.isMember ? [[node.element]] : [])
@@ -99,7 +99,7 @@ public struct FieldSet: Hashable, Sendable {
     }
   }
 
-  /// `.spec.template.spec.containers[name="web"].image`
+  /// Formats a path, such as `.spec.template.spec.containers[name="web"].image`.
   public static func text(of path: [PathElement]) -> String {
     path.map(\.pathText).joined()
   }
@@ -119,7 +119,7 @@ extension FieldSet {
     }
   }
 
-  /// The paths that both have.
+  /// Returns the paths that are in both sets.
   public func intersection(_ other: FieldSet) -> FieldSet {
     if isEmpty || other.isEmpty { return FieldSet() }
     return narrowed(by: other) { left, right in
@@ -130,7 +130,7 @@ extension FieldSet {
     }
   }
 
-  /// Without exactly these paths; what is below them stays.
+  /// Returns the set without exactly these paths. Paths below them are kept.
   public func subtracting(_ other: FieldSet) -> FieldSet {
     if isEmpty || other.isEmpty { return self }
     return narrowed(by: other) { left, right in
@@ -141,7 +141,7 @@ extension FieldSet {
     }
   }
 
-  /// Without these paths and everything below them.
+  /// Returns the set without these paths and everything below them.
   public func removing(_ other: FieldSet) -> FieldSet {
     if isEmpty || other.isEmpty { return self }
     return combined(with: other) { left, right in
@@ -152,7 +152,7 @@ extension FieldSet {
     }
   }
 
-  /// Only these paths and everything below them.
+  /// Returns only these paths and everything below them.
   public func keeping(_ other: FieldSet) -> FieldSet {
     combined(with: other) { left, right in
       guard let left, let right else { return nil }
@@ -161,8 +161,8 @@ extension FieldSet {
     }
   }
 
-  /// Maps each node with its counterpart in `other`. The cost follows the size of this set, since
-  /// the sets of many managers are each compared with one large change.
+  /// Maps each node with its counterpart in `other`. The cost is proportional to the size of this
+  /// set, because the sets of many managers are each compared with one large change.
   private func narrowed(by other: FieldSet, _ narrow: (Node, Node?) -> Node?) -> FieldSet {
     guard other.nodes.count > 8 * nodes.count else {
       return combined(with: other) { left, right in left.flatMap { narrow($0, right) } }
@@ -170,7 +170,7 @@ extension FieldSet {
     return FieldSet(nodes.compactMap { narrow($0, other[$0.element]) })
   }
 
-  /// One pass over both, element by element; empty nodes are left out.
+  /// Merges both sets in a single pass, element by element, and omits empty nodes.
   private func combined(
     with other: FieldSet, _ combine: (Node?, Node?) -> Node?
   ) -> FieldSet {
@@ -205,7 +205,7 @@ extension FieldSet {
     return FieldSet(ascending: result)
   }
 
-  /// Nodes that are known to be in order and not empty.
+  /// Creates a set from nodes that are already sorted and non-empty.
   private init(ascending nodes: [Node]) {
     self.nodes = nodes
   }
@@ -214,8 +214,8 @@ extension FieldSet {
 // MARK: - FieldsV1
 
 extension FieldSet {
-  /// As `fieldsV1` has it (meta/v1 FieldsV1): `{"f:spec":{"f:replicas":{}}}`; `.` stands for a path
-  /// that is of the set as well as paths below it.
+  /// The set in `fieldsV1` form (meta/v1 FieldsV1): `{"f:spec":{"f:replicas":{}}}`. `.` marks a
+  /// path that is a member and also has members below it.
   public var json: JSONObject { json(isMember: false) }
 
   private func json(isMember: Bool) -> JSONObject {
@@ -233,7 +233,7 @@ extension FieldSet {
     return JSONObject(distinct: members)
   }
 
-  /// Reads a `fieldsV1`; throws for one that Kubernetes' decoder refuses.
+  /// Parses a `fieldsV1`. Throws for input that Kubernetes' decoder rejects.
   public init(_ json: JSONObject) throws(FieldSetError) {
     var nodes: [Node] = []
     nodes.reserveCapacity(json.count)

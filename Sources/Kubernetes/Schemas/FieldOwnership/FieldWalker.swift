@@ -1,7 +1,7 @@
 import JSON
 
-/// The steps from a value to those within it, by its shape. Any value may come: one that does not
-/// fit its shape is taken as a whole.
+/// Traverses a value according to its merge shape. Any value is accepted: one that does not match
+/// its shape is treated as atomic.
 struct FieldWalker: Sendable {
   let shapes: MergeShapes
 
@@ -11,13 +11,13 @@ struct FieldWalker: Sendable {
     let value: JSONValue
   }
 
-  /// What an object's members have for shapes; nil for what is taken as a whole.
+  /// The shapes of an object's members or of a list's elements.
   enum ChildShapes {
     case members(MergeShapes.Fields?, of: MergeShape)
     case elements(keys: [MergeShape.Key]?, of: MergeShape)
   }
 
-  /// How a value of the shape opens; nil where it is taken as a whole.
+  /// Returns the shapes of a value's children, or nil if the value is atomic.
   func childShapes(_ shape: MergeShape, _ value: JSONValue) -> ChildShapes? {
     switch (shape, value) {
     case (.fields(let index), .object): .members(shapes[index], of: .unknown)
@@ -29,7 +29,7 @@ struct FieldWalker: Sendable {
     }
   }
 
-  /// Whether the shape has parts of its own, whatever the value is.
+  /// Returns whether the shape has separately managed parts, regardless of the value.
   func isGranular(_ shape: MergeShape) -> Bool {
     switch shape {
     case .fields, .map, .set, .list: true
@@ -37,7 +37,8 @@ struct FieldWalker: Sendable {
     }
   }
 
-  /// The elements of a list with what tells them apart; those without it are left out.
+  /// Returns the elements of a list with their path elements. Elements without an identity are
+  /// omitted.
   func elements(_ values: [JSONValue], keys: [MergeShape.Key]?) -> [Element] {
     values.compactMap { value in
       Self.path(of: value, keys: keys).map { Element(path: $0, value: value) }
@@ -64,7 +65,7 @@ struct FieldWalker: Sendable {
 }
 
 extension JSONValue {
-  /// Null, `{}` or `[]`.
+  /// Whether the value is null, `{}` or `[]`.
   var isEmptyContainer: Bool {
     switch self {
     case .null: true
@@ -78,8 +79,8 @@ extension JSONValue {
 // MARK: - The fields of an object
 
 extension FieldWalker {
-  /// The fields that an applied object names (structured-merge-diff ToFieldSet): its leaves, the
-  /// entries of maps and the elements of lists, but not the objects that hold them.
+  /// Returns the fields that an applied object specifies (structured-merge-diff ToFieldSet): its
+  /// leaves, map entries and list elements, but not the objects that contain them.
   func fields(of object: JSONObject, _ shape: MergeShape) -> FieldSet {
     children(of: .object(object), shape)
   }
@@ -104,7 +105,7 @@ extension FieldWalker {
     }
   }
 
-  /// A list of elements that is empty names nothing.
+  /// An empty granular list is not a leaf, because it specifies no fields.
   private func isLeaf(_ value: JSONValue, _ shape: MergeShape) -> Bool {
     switch value {
     case .null: true

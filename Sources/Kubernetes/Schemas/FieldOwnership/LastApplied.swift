@@ -2,13 +2,13 @@ import Base
 public import JSON
 import Objects
 
-/// The manifest that a user last applied, which client-side apply keeps with the object. kubectl
-/// compares it byte for byte: both tools must write the same text.
+/// The last applied manifest, which client-side apply stores in an annotation. kubectl compares it
+/// byte for byte, so both tools must write the same text.
 public enum LastApplied {
   public static let annotation = "kubectl.kubernetes.io/last-applied-configuration"
 
-  /// A manifest as kubectl writes it (kubectl util.GetModifiedConfiguration): without an earlier
-  /// one, with `annotations` even where it has none, and with a line break at its end.
+  /// Returns a manifest as kubectl serializes it (kubectl util.GetModifiedConfiguration): without
+  /// the previous annotation, with `annotations` even if it is empty, and with a trailing newline.
   static func text(of manifest: JSONObject) -> String {
     var stripped = manifest
     stripped.edit("metadata") { meta in
@@ -17,7 +17,7 @@ public enum LastApplied {
     return JSONValue.object(stripped).goJSON + "\n"
   }
 
-  /// The manifest with itself as the last applied one.
+  /// Returns the manifest with its last-applied annotation set.
   public static func annotated(_ manifest: JSONObject) -> JSONObject {
     var annotated = manifest
     annotated.edit("metadata") { meta in
@@ -26,7 +26,8 @@ public enum LastApplied {
     return annotated
   }
 
-  /// Nil where nobody applied the object, or left no JSON.
+  /// Returns the last applied manifest, or nil if the annotation is missing or is not a JSON
+  /// object.
   public static func manifest(of current: JSONObject) -> JSONObject? {
     guard let text = current["metadata"]?["annotations"]?[annotation]?.string else { return nil }
     return try? JSONValue(parsing: Bytes(text), options: JSONOptions(limitsCombiningMarks: true))

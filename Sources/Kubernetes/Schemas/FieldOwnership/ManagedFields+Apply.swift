@@ -4,18 +4,18 @@ public import Objects
 
 /// Server-side apply (https://kubernetes.io/docs/reference/using-api/server-side-apply/).
 extension ManagedFields {
-  /// Owns what an object had before its first apply, where nobody kept account of it.
+  /// The manager that owns an object's untracked fields from before its first apply.
   static let beforeFirstApply = "before-first-apply"
   /// Beyond this many bytes the annotation is emptied (fieldmanager lastAppliedAnnotation).
   private static let lastAppliedBytesMax = 256 << 10
 
-  /// The live object as the configuration makes it, with its account in `metadata.managedFields`:
-  /// what the registry's `update`, or for no live object its `create`, is to write, by the same
-  /// manager, whose operation must be `apply`.
+  /// Returns the live object with the configuration applied and `metadata.managedFields` updated.
+  /// Write the result with the registry's `update`, or `create` if there is no live object, as the
+  /// same manager, whose operation must be `apply`.
   ///
-  /// The live object must have its defaults. Fields that the manager applied before, that the
-  /// configuration lacks and that nobody else has, are gone. Throws where the configuration does
-  /// not fit its type, or conflicts with another manager and `force` is not set.
+  /// The live object must have its defaults. Fields that the manager applied before are removed if
+  /// the configuration omits them and no other manager owns them. Throws if the configuration does
+  /// not match its type, or conflicts with another manager and `force` is not set.
   public static func apply(
     _ configuration: JSONObject, to live: JSONObject?, of kind: Kind, by manager: FieldManager,
     force: Bool = false, at now: WallTime
@@ -32,10 +32,10 @@ extension ManagedFields {
     }
   }
 
-  /// One configuration that fits its type, and what it is applied to.
+  /// The application of one validated configuration to a live object.
   private struct ApplyOperation {
     let configuration: JSONObject
-    /// Without its account.
+    /// The live object, without its managed fields.
     let live: JSONObject?
     let kind: Kind
     let manager: FieldManager
@@ -86,7 +86,7 @@ extension ManagedFields {
       if let problem = ConfigurationCheck.problem(in: configuration, shape, walker) {
         let name = "\(meta?["namespace"]?.string ?? "")/\(meta?["name"]?.string ?? "")"
         let text = "failed to create typed patch object (\(name); \(type)): \(problem)"
-        // Kubernetes answers 500, which makes clients retry what can never succeed.
+        // Kubernetes responds with 500, which makes clients retry a request that can never succeed.
         throw kind.isCustom ? .badRequest(text) : .typeMismatch(text)
       }
     }
@@ -116,15 +116,15 @@ extension ManagedFields {
       return finalized(object, managed, replacing: live)
     }
 
-    /// What of a configuration counts through its subresource.
+    /// Returns the fields that the manager can own through its subresource.
     private func ownable(_ fields: FieldSet) -> FieldSet {
       manager.subresource == "status"
         ? fields.removing(SubresourceMetadata.unownedByStatus(of: kind))
         : kind.hasStatus ? fields.removing(ManagedFields.statusPath) : fields
     }
 
-    /// Removes the fields that the manager applied before, except those in `retained`. A list element
-    /// or map entry is removed only if the manager owned the element itself.
+    /// Removes the fields that the manager applied before, except those in `retained`. A list
+    /// element or map entry is removed only if the manager owned the element itself.
     private func pruned(
       _ merged: JSONObject, of before: FieldSet, keeping retained: FieldSet
     ) -> JSONObject {
@@ -165,8 +165,8 @@ extension ManagedFields {
       return object
     }
 
-    /// The configuration as `kubectl apply` without `--server-side` remembers it, so that the user
-    /// may go back to that.
+    /// The configuration as client-side `kubectl apply` records it, so that the user can switch
+    /// back to client-side apply.
     private var lastAppliedText: String {
       var configuration = configuration
       configuration.edit("metadata") { meta in
@@ -178,10 +178,11 @@ extension ManagedFields {
       return text.utf8.count > ManagedFields.lastAppliedBytesMax ? "" : text
     }
 
-    // MARK: - From client-side apply
+    // MARK: - Migration from client-side apply
 
-    /// `kubectl apply --server-side` takes over what `kubectl apply` wrote before: a field that is
-    /// as the annotation has it is no conflict (fieldmanager lastAppliedManager).
+    /// Removes the conflicts on fields that still have their value from the last-applied
+    /// annotation, so that `kubectl apply --server-side` takes over from `kubectl apply`
+    /// (fieldmanager lastAppliedManager).
     func withoutLastApplied(_ conflicts: [ApplyFailure.Conflict]) -> [ApplyFailure.Conflict] {
       guard manager.name == "kubectl", let live, let lastApplied = lastApplied(in: live) else {
         return conflicts
@@ -198,8 +199,8 @@ extension ManagedFields {
     }
   }
 
-  /// Takes what an applier changes from the others; throws where they have it and `force` is not
-  /// set.
+  /// Removes the changed and removed fields from other managers. Throws if another manager owns a
+  /// changed field and `force` is not set.
   private mutating func resolveConflicts(
     _ comparison: FieldComparison, of manager: FieldManager, force: Bool
   ) throws(ApplyFailure) {

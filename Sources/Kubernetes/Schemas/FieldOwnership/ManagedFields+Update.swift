@@ -9,7 +9,7 @@ extension ManagedFields {
   /// The manager that the oldest updates are merged into.
   static let ancientChanges = "ancient-changes"
 
-  /// What belongs to nobody (fieldmanager stripMetaManager).
+  /// The fields that no manager owns (fieldmanager stripMetaManager).
   static let unowned = [
     ["apiVersion"], ["kind"], ["metadata"], ["metadata", "name"], ["metadata", "namespace"],
     ["metadata", "creationTimestamp"], ["metadata", "selfLink"], ["metadata", "uid"],
@@ -20,13 +20,13 @@ extension ManagedFields {
   static let managedFieldsPath = FieldSet(path: [.field("metadata"), .field("managedFields")])
   static let statusPath = FieldSet(path: [.field("status")])
 
-  /// Keeps account of a create (`old` is nil) or an update: sets `metadata.managedFields` of the
-  /// new object, which has its defaults already.
+  /// Records a create (`old` is nil) or an update in `metadata.managedFields` of the new object,
+  /// which must already have its defaults.
   ///
-  /// What the writer changes becomes its own; what it removes belongs to nobody. `[{}]` clears the
-  /// account, a list that can be read replaces it, anything else keeps the old one. An object
-  /// without an account does not get one by an update. The status is only recorded through its own
-  /// subresource.
+  /// The writer owns the fields that it changes, and removed fields have no owner. In the request,
+  /// `[{}]` clears the managed fields, a valid list replaces them, and anything else keeps the old
+  /// ones. An update does not add managed fields to an object that has none. The status is recorded
+  /// only through its own subresource.
   public static func record(
     _ manager: FieldManager, from old: JSONObject?, to new: inout JSONObject, of kind: Kind,
     at now: WallTime
@@ -37,12 +37,12 @@ extension ManagedFields {
     if old != nil && managed.isEmpty { return }
     let isChanged = managed.update(
       by: manager, from: old ?? MergeShapes.of(kind).zero(of: kind), to: new, of: kind, at: now)
-    // What is as it was keeps its very text.
+    // Unchanged managed fields keep their original JSON.
     let isUnchanged = !isChanged && provided == old?["metadata"]?["managedFields"]
     new.edit("metadata") { $0["managedFields"] = isUnchanged ? provided : managed.json }
   }
 
-  /// The account that a write begins with.
+  /// Returns the managed fields that a write starts from.
   private static func initialFields(
     of manager: FieldManager, from old: JSONObject?, to new: JSONObject
   ) -> ManagedFields {
@@ -56,7 +56,8 @@ extension ManagedFields {
     return (try? ManagedFields(live, isStored: true)) ?? ManagedFields()
   }
 
-  /// Both objects are compared without their accounts. False where they are the same.
+  /// Updates ownership for a write, ignoring both objects' `managedFields`. Returns false if
+  /// nothing changed.
   @discardableResult
   mutating func update(
     by manager: FieldManager, from old: JSONObject, to new: JSONObject, of kind: Kind,
@@ -80,7 +81,7 @@ extension ManagedFields {
     return true
   }
 
-  /// What a write through a subresource may change: each has fields that it leaves alone.
+  /// Compares two objects, ignoring the fields that a write through the subresource cannot change.
   static func comparison(
     from old: JSONObject, to new: JSONObject, of kind: Kind, _ subresource: String
   ) -> FieldComparison {
@@ -95,8 +96,9 @@ extension ManagedFields {
     }
   }
 
-  /// The oldest updates beyond the limit become one entry for each version (fieldmanager
-  /// capManagersManager): a version's first stays as it is until there is another to merge it with.
+  /// Merges the oldest update entries beyond the limit into one entry for each API version
+  /// (fieldmanager capManagersManager). A version's first entry is unchanged until there is another
+  /// to merge it with.
   private mutating func mergeAncientUpdates() {
     let updates = entries.filter { $0.manager.operation == .update }
     var surplus = updates.count - Self.updatesMax

@@ -2,13 +2,13 @@ public import JSON
 import Objects
 
 extension ManagedFields {
-  /// A live object whose fields that a client-side apply wrote are the applier's: else what its
-  /// manifest no longer has would stay for ever (kubectl's csaupgrade). The same object where
-  /// nobody applied it so.
+  /// Transfers the fields that client-side apply wrote to the server-side applier. Otherwise,
+  /// fields removed from the manifest would stay forever (kubectl's csaupgrade). Returns the object
+  /// unchanged if client-side apply was never used.
   public static func upgraded(_ live: JSONObject, to manager: FieldManager) -> JSONObject {
     guard var managed = try? ManagedFields(live["metadata"]?["managedFields"]) else { return live }
-    // `kubectl apply` without --server-side writes the last-applied annotation together with the
-    // manifest's fields: the manager that owns the annotation owns these, too.
+    // Client-side `kubectl apply` writes the last-applied annotation together with the manifest's
+    // fields, so the manager that owns the annotation also owns those fields.
     let annotationPath = FieldSet(
       path: [.field("metadata"), .field("annotations"), .field(LastApplied.annotation)])
     let owned = managed.entries.filter { entry in

@@ -2,22 +2,22 @@ import Base
 public import JSON
 import Objects
 
-/// Who last set which field of an object (meta/v1 ObjectMeta.managedFields).
+/// The managers that own each field of an object (meta/v1 ObjectMeta.managedFields).
 ///
-///     update: what changes becomes the writer's, and nobody else's
-///     apply:  what the configuration names becomes the applier's, shared where values are equal;
-///             what it named before and nobody else has goes
+///     update: the writer becomes the only owner of the changed fields
+///     apply:  the applier owns the configuration's fields, shared if the values are equal;
+///             fields that it applied before and that have no other owner are removed
 public struct ManagedFields: Equatable, Sendable {
-  /// In the order in which the object has them.
+  /// The entries, in their order in the object.
   public internal(set) var entries: [Entry]
 
   public struct Entry: Hashable, Sendable {
     public var manager: FieldManager
-    /// RFC 3339, in whole seconds; nil where a client left it out.
+    /// The time in RFC 3339, in whole seconds, or nil if a client omitted it.
     public var time: String?
     private var storage: Storage
 
-    /// Most entries of an update are written as they were read: they stay text.
+    /// An update writes most entries back unchanged, so they are kept as unparsed JSON.
     private enum Storage: Hashable, Sendable {
       case text(JSONObject)
       case fields(FieldSet)
@@ -48,7 +48,7 @@ public struct ManagedFields: Equatable, Sendable {
   public var isEmpty: Bool { entries.isEmpty }
 }
 
-/// Why a list of managed fields cannot be read.
+/// An error in parsing a list of managed fields.
 public enum ManagedFieldsError: Error, Equatable, Sendable {
   case notAList
   /// Neither `Apply` nor `Update`.
@@ -61,9 +61,9 @@ public enum ManagedFieldsError: Error, Equatable, Sendable {
 // MARK: - JSON
 
 extension ManagedFields {
-  /// Reads `metadata.managedFields`; absent counts as empty. Of two entries of one manager the last
-  /// counts. Fields of what is stored need not be read before they are asked for: those that cannot
-  /// be read are none.
+  /// Parses `metadata.managedFields`; a missing list is empty. If a manager has two entries, the
+  /// last one wins. With `isStored`, field sets are parsed lazily, and invalid ones are treated as
+  /// empty.
   public init(_ json: JSONValue?, isStored: Bool = false) throws(ManagedFieldsError) {
     entries = []
     guard let json, !json.isNull else { return }
@@ -81,8 +81,8 @@ extension ManagedFields {
     }
   }
 
-  /// As clients expect them: applied ones first, then by their times (fieldmanager
-  /// sortEncodedManagedFields). Nil where there are none.
+  /// The entries in the order that clients expect: Apply entries first, then by time (fieldmanager
+  /// sortEncodedManagedFields). Nil if there are none.
   public var json: JSONValue? {
     guard !entries.isEmpty else { return nil }
     let sorted = entries.map { (entry: $0, seconds: $0.seconds) }.sorted { left, right in
@@ -98,13 +98,13 @@ extension ManagedFields {
     entries.firstIndex { $0.manager.sharesEntry(with: manager) }
   }
 
-  /// The managed fields that a client means to clear: `managedFields: [{}]`.
+  /// Returns whether a client requests clearing the managed fields, with `managedFields: [{}]`.
   static func isReset(_ json: JSONValue?) -> Bool {
     guard let elements = json?.array, elements.count == 1 else { return false }
     return elements[0].isEmptyContainer && !elements[0].isNull
   }
 
-  /// The same but for the times.
+  /// Returns whether both lists are equal, ignoring the times.
   public static func isEquivalent(_ left: JSONValue?, _ right: JSONValue?) -> Bool {
     guard let left = left?.array, let right = right?.array else {
       return (left?.array ?? []).isEmpty && (right?.array ?? []).isEmpty
@@ -162,7 +162,7 @@ extension ManagedFields.Entry {
     }
   }
 
-  /// Takes these paths away; an entry that has none of them stays as it is.
+  /// Removes these paths. An entry that has none of them stays unparsed.
   mutating func remove(_ paths: FieldSet) {
     switch storage {
     case .text(let text):
@@ -173,7 +173,8 @@ extension ManagedFields.Entry {
   }
 
   /// Returns true only if a `fieldsV1` has none of the paths. It must cost less than decoding the
-  /// entry, so it gives up on large sets and on list elements, whose names have many spellings.
+  /// entry, so it gives up on large sets and on list elements, whose names have many equivalent
+  /// forms.
   private static func lacks(_ paths: FieldSet, _ text: JSONObject) -> Bool {
     paths.nodes.count <= 16
       && paths.nodes.allSatisfy { node in
@@ -192,7 +193,7 @@ extension ManagedFields.Entry {
     }
   }
 
-  /// Since 1970; 0 without a time.
+  /// The time in seconds since 1970, or 0 if it is not set.
   var seconds: Int64 {
     (time.flatMap(WallTime.init(rfc3339:))?.milliseconds ?? 0) / 1000
   }
@@ -213,14 +214,15 @@ extension FieldManager {
       apiVersion: operation == .apply ? nil : ExactString(apiVersion))
   }
 
-  /// One entry serves both. An applier has one, whatever version it speaks.
+  /// Returns whether both managers use the same entry. An applier has one entry, regardless of its
+  /// API version.
   public func sharesEntry(with other: FieldManager) -> Bool {
     name.hasBytes(of: other.name) && operation == other.operation
       && subresource.hasBytes(of: other.subresource)
       && (operation == .apply || apiVersion.hasBytes(of: other.apiVersion))
   }
 
-  /// By the bytes of the name, then the version and the subresource.
+  /// Orders by the bytes of the name, then the version and the subresource.
   func isBefore(_ other: FieldManager) -> Bool {
     let pairs = [
       (name, other.name), (apiVersion, other.apiVersion), (subresource, other.subresource),

@@ -2,19 +2,19 @@ import Base
 import JSON
 import Objects
 
-/// What server-side apply knows of a type: what it takes as a whole, and how it tells the elements
-/// of a list apart (structured-merge-diff's schema).
+/// The merge behavior of a type in server-side apply: which values are atomic, and how list
+/// elements are identified (structured-merge-diff's schema).
 indirect enum MergeShape: Sendable {
-  /// Texts, numbers, and whatever is taken as a whole: `x-kubernetes-map-type: atomic`,
-  /// `x-kubernetes-list-type: atomic`.
+  /// A scalar or an atomic value: `x-kubernetes-map-type: atomic`, `x-kubernetes-list-type:
+  /// atomic`.
   case leaf(Leaf)
-  /// A type of the schema with fields of its own.
+  /// A schema type with named fields.
   case fields(TypeIndex)
   case map(of: MergeShape)
-  /// Elements that are scalars, each at most once.
+  /// A list of unique scalars.
   case set
   case list(keys: [Key], of: MergeShape)
-  /// The schema says nothing: objects are maps, all else is taken as a whole.
+  /// A value without a schema: objects are maps, and everything else is atomic.
   case unknown
 
   enum Leaf: Sendable {
@@ -28,29 +28,29 @@ indirect enum MergeShape: Sendable {
     case atomicList(of: MergeShape)
   }
 
-  /// Of a type in `MergeShapes`.
+  /// The index of a type in `MergeShapes`.
   typealias TypeIndex = Int
 
   struct Key: Sendable {
     let name: String
-    /// Counts where an element does not say.
+    /// The value that is used if an element omits the key.
     let defaultValue: JSONValue?
   }
 }
 
-/// The shapes of all types, made once from the schema.
+/// The merge shapes of all types, built once from the schema.
 struct MergeShapes: Sendable {
   static let kubernetes = MergeShapes(.kubernetes)
 
-  /// Of one type.
+  /// The fields of one type.
   struct Fields: Sendable {
-    /// Empty for a type with so few fields that a search is faster.
+    /// The index of each field. Empty for a type with so few fields that a linear search is faster.
     private let indices: [ExactString: Int]
     private let names: [String]
     private let shapes: [MergeShape]
-    /// What Go's zero value of the type writes in JSON.
+    /// The JSON members of the type's zero value in Go.
     let zero: [JSONObject.Member]
-    /// Fields that the type does not name are kept too (`x-kubernetes-preserve-unknown-fields`).
+    /// Whether undeclared fields are preserved (`x-kubernetes-preserve-unknown-fields`).
     let preservesUnknownFields: Bool
 
     init(
@@ -74,9 +74,9 @@ struct MergeShapes: Sendable {
 
   private let types: [Fields]
   private let indices: [String: MergeShape.TypeIndex]
-  /// The types of a custom kind have their places behind those that are built in.
+  /// The types of a custom kind. Their indices follow those of the built-in types.
   private var customTypes: [Fields] = []
-  /// A custom kind's objects have this shape.
+  /// The shape of a custom kind's objects.
   var root: MergeShape?
 
   init(_ schema: Schema) {
@@ -92,7 +92,7 @@ struct MergeShapes: Sendable {
 
   init(extending base: MergeShapes) { self = base }
 
-  /// Returns the shapes that a kind's objects are made of.
+  /// Returns the shapes for a kind's objects.
   static func of(_ kind: Kind) -> MergeShapes {
     guard let version = kind.custom?.version else { return .kubernetes }
     return version.derivedValues.value { MergeShapes(customSchema: version.schemaJSON) }
@@ -115,7 +115,7 @@ struct MergeShapes: Sendable {
     return name.flatMap { indices[$0] }.map(MergeShape.fields) ?? .unknown
   }
 
-  /// The object that Go makes of `{}`: structs that are no pointers are there.
+  /// Returns the object that Go decodes from `{}`, in which non-pointer structs are present.
   func zero(of kind: Kind) -> JSONObject {
     guard case .fields(let index) = shape(of: kind) else { return JSONObject() }
     return JSONObject(self[index].zero)
@@ -134,7 +134,7 @@ struct MergeShapes: Sendable {
       case .set: return .set
       case .map(let keys): return .list(keys: keys.map { key($0, element, schema) }, of: shape)
       case nil:
-        // Types from before the list types: what a strategic merge patch does counts.
+        // For types that predate list types, use the strategic merge patch behavior.
         guard field.patch.merges else { return .leaf(.atomicList(of: shape)) }
         guard let key = field.mergeKey else { return .set }
         return .list(keys: [Self.key(key, element, schema)], of: shape)
@@ -181,7 +181,7 @@ struct MergeShapes: Sendable {
     }
   }
 
-  /// Nil where JSON leaves the zero value out.
+  /// Returns the JSON member for a field's zero value, or nil if JSON omits it.
   private static func zero(of field: FieldSchema, _ schema: Schema) -> JSONObject.Member? {
     if case .object(let name) = field.type, let type = schema.type(name), !field.isPointer {
       switch type.form {

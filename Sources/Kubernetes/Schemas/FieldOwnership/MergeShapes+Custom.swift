@@ -1,13 +1,13 @@
 import JSON
 
-/// A custom kind's shapes come from its structural schema (kube-openapi schemaconv).
+/// Builds a custom kind's shapes from its structural schema (kube-openapi schemaconv).
 extension MergeShapes {
   init(customSchema schema: JSONObject) {
     self.init(extending: .kubernetes)
     root = fields(of: .object(schema), isResource: true, isAtomic: false)
   }
 
-  /// The parser bounds how deep a schema is, and so this recursion.
+  /// The parser's depth limit for schemas bounds this recursion.
   private mutating func shape(ofCustom schema: JSONValue?) -> MergeShape {
     guard let schema, schema.object != nil else { return .unknown }
     if schema["x-kubernetes-int-or-string"] == true { return .leaf(.scalar) }
@@ -32,7 +32,7 @@ extension MergeShapes {
     let items = schema["items"]
     let element = shape(ofCustom: items)
     switch schema["x-kubernetes-list-type"]?.string {
-    // A set of objects or lists is taken as a whole.
+    // A set of objects or lists is atomic.
     case "set" where items?["type"] != "object" && items?["type"] != "array": return .set
     case "map":
       let keys = (schema["x-kubernetes-list-map-keys"]?.array ?? []).compactMap(\.string).map {

@@ -1,16 +1,15 @@
 import Base
 public import JSON
 
-/// One step from a value to a value within it, as managed fields spell it (structured-merge-diff
-/// fieldpath.PathElement).
+/// One element of a field path in managed fields (structured-merge-diff fieldpath.PathElement).
 public enum PathElement: Sendable {
   /// A field of an object, or an entry of a map: `f:replicas`.
   case field(String)
-  /// An element of a list that keys tell apart: `k:{"name":"web"}`. In the order of the names.
+  /// A list element that is identified by keys: `k:{"name":"web"}`. The keys are sorted by name.
   case key([KeyField])
   /// An element of a set: `v:"kubernetes"`.
   case value(JSONValue)
-  /// A place in a list: `i:0`.
+  /// A position in a list: `i:0`.
   case index(Int)
 
   public struct KeyField: Hashable, Sendable {
@@ -63,7 +62,7 @@ extension PathElement: Hashable, Comparable {
     }
   }
 
-  /// By the bytes of their UTF-8, as Go compares texts.
+  /// Compares the UTF-8 bytes, as Go compares strings.
   private static func order(_ left: String, _ right: String) -> Order {
     let difference = left.compareBytes(to: right)
     return difference == 0 ? .same : difference < 0 ? .before : .after
@@ -79,7 +78,7 @@ extension PathElement: Hashable, Comparable {
     return left.count == right.count ? .same : left.count < right.count ? .before : .after
   }
 
-  /// Any order of all values, the same everywhere: numbers by their value, texts by their bytes.
+  /// An arbitrary but deterministic total order: numbers by value, and strings by bytes.
   private static func order(_ left: JSONValue, _ right: JSONValue) -> Order {
     switch (left, right) {
     case (.string(let left), .string(let right)): return order(left, right)
@@ -109,10 +108,10 @@ extension JSONValue {
   }
 }
 
-// MARK: - Texts
+// MARK: - Text forms
 
 extension PathElement {
-  /// As messages spell a path: `.replicas`, `[name="web"]`, `[="kubernetes"]`, `[0]`.
+  /// The form in error messages: `.replicas`, `[name="web"]`, `[="kubernetes"]`, `[0]`.
   var pathText: String {
     switch self {
     case .field(let name): ".\(name)"
@@ -123,7 +122,7 @@ extension PathElement {
     }
   }
 
-  /// As a member's name of `fieldsV1`.
+  /// The member name in `fieldsV1`.
   var memberName: String {
     switch self {
     case .field(let name): "f:" + name
@@ -141,7 +140,8 @@ extension PathElement {
     return buffer.take().text
   }
 
-  /// Nil for a name of another kind, which a later version may know: it is passed over.
+  /// Returns nil for an unknown prefix, which a later version may define, so that the member is
+  /// skipped.
   init?(memberName name: String) throws(FieldSetError) {
     let rest = String(name.utf8.dropFirst(2)) ?? ""
     if name.hasPrefix(bytes: "f:") {
@@ -170,10 +170,10 @@ extension PathElement {
   }
 }
 
-/// Why a `fieldsV1` cannot be read.
+/// An error in parsing a `fieldsV1`.
 public enum FieldSetError: Error, Equatable, Sendable {
-  /// A member whose name is no path element.
+  /// A member's name is not a valid path element.
   case malformed(String)
-  /// A member that is no object.
+  /// A member's value is not an object.
   case notAnObject(String)
 }

@@ -1,18 +1,18 @@
 public import JSON
 public import Objects
 
-/// The metadata that comes with a write through a subresource. Most kinds take it with their status
-/// (pkg/registry, each strategy's PrepareForUpdate): operators set a finalizer, or an annotation,
-/// together with what they report.
+/// Handles the metadata in a write through a subresource. Most kinds accept it with their status
+/// (pkg/registry, each strategy's PrepareForUpdate), because operators set a finalizer or an
+/// annotation together with the status.
 public enum SubresourceMetadata {
-  /// What a writer may say of an object beside its spec and status.
+  /// The metadata fields that a writer may set.
   private static let fields = ["annotations", "finalizers", "labels", "ownerReferences"]
 
-  /// Which of them a write of the status leaves as they are.
+  /// Returns the metadata fields that a status write leaves unchanged.
   public static func preservedByStatus(of kind: Kind) -> [String] {
     switch kind.directory {
     case "deployments": ["labels"]
-    // Old kubelets break them.
+    // Old kubelets corrupt owner references.
     case "pods": ["ownerReferences"]
     case "apiservices", "flowschemas", "prioritylevelconfigurations", "resourceclaims",
       "servicecidrs",
@@ -22,7 +22,8 @@ public enum SubresourceMetadata {
     }
   }
 
-  /// What nobody owns by a write of the status, because it does not change it (GetResetFields).
+  /// Returns the fields that a status write cannot own, because it does not change them
+  /// (GetResetFields).
   static func unownedByStatus(of kind: Kind) -> FieldSet {
     let preserved = preservedByStatus(of: kind)
     let metadata: [[PathElement]] =

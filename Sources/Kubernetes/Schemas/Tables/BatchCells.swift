@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// The rows of what runs to its end.
+/// The table rows of Jobs and CronJobs.
 extension TableRows {
   static let batch: [String: TableRows] = ["jobs": job, "cronjobs": cronJob]
 

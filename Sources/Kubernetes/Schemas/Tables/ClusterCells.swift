@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// The rows of the cluster itself: nodes, permissions, admission, fairness.
+/// The table rows of cluster-level kinds: nodes, RBAC, admission and flow control.
 extension TableRows {
   static let cluster: [String: TableRows] = [
     "nodes": TableRows(NodeCells.columns, NodeCells.cells),

@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// The rows of namespaces and what lies in them: configuration, identity, quota, events.
+/// The table rows of namespaces, and of configuration, identity, quota and event kinds.
 extension TableRows {
   static let configuration: [String: TableRows] = [
     "events": TableRows(EventCells.columns, EventCells.cells),

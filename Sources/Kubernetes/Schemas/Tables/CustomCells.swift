@@ -3,7 +3,7 @@ import Objects
 
 /// The columns of a custom kind are its `additionalPrinterColumns` (apiextensions tableconvertor).
 extension TableRows {
-  /// Further columns are not shown. Each one adds a cell to every row of a list.
+  /// The maximum number of columns shown. Each one adds a cell to every row of a list.
   private static let columnsMax = 100
 
   init(_ version: DefinedVersion) {
@@ -16,7 +16,8 @@ extension TableRows {
     let paths = defined.map { JSONPath($0["jsonPath"]?.string ?? "") }
     self.init([.name] + columns) { row in
       let json = JSONValue.object(row.json)
-      // The steps of all paths and the bytes of all cells. Any column can repeat the whole object.
+      // The budget covers the steps of all paths and the bytes of all cells, because any column can
+      // repeat the entire object.
       var budget = 4096 + 16 * JSONSize(of: json).bytes
       return [row.name]
         + zip(columns, paths).map { column, path in
@@ -27,7 +28,7 @@ extension TableRows {
     }
   }
 
-  /// Returns nil for a value that does not fit its column.
+  /// Returns nil for a value that does not match its column's type.
   private static func cell(
     _ value: JSONValue, _ type: ObjectTable.CellType, _ row: TableRow
   ) -> JSONValue? {

@@ -1,7 +1,7 @@
 import JSON
 import Objects
 
-/// The rows of Dynamic Resource Allocation.
+/// The table rows of Dynamic Resource Allocation kinds.
 extension TableRows {
   static let devices: [String: TableRows] = [
     "deviceclasses": nameAndAge, "resourceclaims": resourceClaim,

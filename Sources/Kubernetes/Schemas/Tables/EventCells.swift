@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// The row of an Event, in the form of core/v1 or of events.k8s.io/v1.
+/// The table row of a core/v1 or events.k8s.io/v1 Event.
 enum EventCells {
   static let columns: [ObjectTable.Column] = [
     .init("Last Seen", "Time since the event last occurred."),
@@ -51,7 +51,7 @@ enum EventCells {
 }
 
 extension String {
-  /// Without the white space at its end.
+  /// The string without trailing whitespace.
   fileprivate var trimmedEnd: String {
     var rest = self[...]
     while rest.last?.isWhitespace == true { rest = rest.dropLast() }

@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// The rows of the network.
+/// The table rows of networking kinds.
 extension TableRows {
   static let network: [String: TableRows] = [
     "services": service, "endpoints": endpoints, "endpointslices": endpointSlice,
@@ -39,7 +39,7 @@ extension TableRows {
     }
   }
 
-  /// Each address or name once, in the order of their texts.
+  /// Returns the sorted, unique addresses and host names of the load balancers.
   private static func balancers(_ status: JSONValue?) -> [String] {
     let entries = status?["loadBalancer"]?["ingress"]?.array ?? []
     let texts = entries.compactMap { entry in

@@ -2,18 +2,18 @@ public import Base
 public import JSON
 public import Objects
 
-/// What `kubectl get` shows of objects: columns and cells as kube-apiserver's printers make them
-/// (meta/v1 Table).
+/// The table that `kubectl get` shows for a kind, with the same columns and cells as
+/// kube-apiserver's printers (meta/v1 Table).
 public struct ObjectTable: Sendable {
   public struct Column: Equatable, Sendable {
-    /// As the server names it: `Up-to-date`.
+    /// The column name, such as `Up-to-date`.
     public let name: String
     public let type: CellType
-    /// `name` marks the object's name; empty for most.
+    /// `name` for the column with the object's name, and otherwise usually empty.
     public let format: String
-    /// For people: what the cells tell.
+    /// A human-readable description of the column.
     public let description: String
-    /// Above 0: shown by `-o wide` only.
+    /// A column with a priority above 0 is shown only with `-o wide`.
     public let priority: Int64
 
     public var isWide: Bool { priority > 0 }
@@ -49,7 +49,7 @@ public struct ObjectTable: Sendable {
     }
   }
 
-  /// What a column says of its cells; Kubernetes' own cells do not always keep to it.
+  /// The declared type of a column's cells. Kubernetes' own cells do not always match it.
   public enum CellType: String, Sendable {
     case string
     case integer
@@ -59,7 +59,7 @@ public struct ObjectTable: Sendable {
   }
 
   public let kind: Kind
-  /// Most begin with the name; events have theirs last.
+  /// The columns. The name is first, except for events, where it is last.
   public let columns: [Column]
   private let makeCells: @Sendable (TableRow) -> [JSONValue]
 
@@ -73,7 +73,7 @@ public struct ObjectTable: Sendable {
     makeCells = rows.cells
   }
 
-  /// The rows of the subresource scale, which kubectl gets as autoscaling/v1 Scale.
+  /// The table of the scale subresource, which kubectl gets as an autoscaling/v1 Scale.
   public static let scale = ObjectTable(
     Kind(
       group: "autoscaling", version: "v1", name: "Scale", plural: "scales", isNamespaced: true),
@@ -84,15 +84,15 @@ public struct ObjectTable: Sendable {
       ]
     ) { [$0.name, $0.spec("replicas"), $0.status("replicas"), $0.age] })
 
-  /// One cell a column, as the Table's JSON holds them: texts, numbers and truth values. A field of
-  /// another type than its own shows as if it were absent.
+  /// Returns one cell for each column, as in the Table's JSON: strings, numbers and booleans. A
+  /// field of the wrong type is shown as missing.
   public func values(of object: StoredObject, now: WallTime) -> [JSONValue] {
     let cells = makeCells(TableRow(object: object, now: now))
     precondition(cells.count == columns.count, "a cell for each column")
     return cells
   }
 
-  /// The same as kubectl prints them.
+  /// Returns the cells as kubectl prints them.
   public func cells(of object: StoredObject, now: WallTime) -> [String] {
     values(of: object, now: now).map { cell in
       switch cell {
@@ -106,7 +106,7 @@ public struct ObjectTable: Sendable {
   }
 }
 
-/// The columns of one kind and how its cells are made.
+/// The columns of one kind, and the function that computes its cells.
 struct TableRows: Sendable {
   let columns: [ObjectTable.Column]
   let cells: @Sendable (TableRow) -> [JSONValue]
@@ -118,7 +118,7 @@ struct TableRows: Sendable {
     self.cells = cells
   }
 
-  /// Kinds without rows of their own show when they were made.
+  /// Returns the columns for a kind. A kind without specific columns shows its creation time.
   static subscript(kind: Kind) -> TableRows { table[kind.directory] ?? plain }
 
   private static let plain = TableRows(
@@ -134,7 +134,7 @@ struct TableRows: Sendable {
   }
 }
 
-/// One object, and what most cells ask of it.
+/// The object of a row, with accessors for commonly used fields.
 struct TableRow {
   let object: StoredObject
   let now: WallTime
@@ -146,10 +146,10 @@ struct TableRow {
   var spec: JSONValue? { json["spec"] }
   var status: JSONValue? { json["status"] }
 
-  /// A whole number of the spec; 0 where it is absent.
+  /// Returns an integer field of the spec, or 0 if it is missing.
   func spec(_ field: String) -> JSONValue { .number(spec?[field]?.int64 ?? 0) }
 
-  /// A whole number of the status; 0 where it is absent.
+  /// Returns an integer field of the status, or 0 if it is missing.
   func status(_ field: String) -> JSONValue { .number(status?[field]?.int64 ?? 0) }
 
   /// The condition of this type.
@@ -157,7 +157,7 @@ struct TableRow {
     status?["conditions"]?.array?.first { $0["type"]?.string == type }
   }
 
-  /// How long ago a field's time was; nil where it has none.
+  /// Returns the age of a timestamp field, or nil if it is not set.
   func since(_ value: JSONValue?) -> String? {
     Self.time(value).map { Age.text(since: $0, now: now) }
   }
@@ -175,7 +175,7 @@ extension ObjectTable.Column {
   static let selector = Self("Selector", priority: 1, "Label selector for the pods.")
 }
 
-/// Text shown where there is nothing.
+/// The placeholders for missing values in cells.
 enum CellPlaceholder {
   static let none = "<none>"
   static let unknown = "<unknown>"
@@ -188,7 +188,7 @@ enum CellPlaceholder {
   }
 }
 
-/// Lists as cells hold them.
+/// Formats lists for table cells.
 enum CellList {
   /// The first `max` of `count` elements, and the number of the others: `80,81,82 + 1 more...`
   static func text(
@@ -201,7 +201,8 @@ enum CellList {
     return others > 0 ? "\(shown) + \(others) more..." : shown
   }
 
-  /// `a=b,c=d`, by the terms' text (labels.FormatLabels); `<none>` for no labels.
+  /// Formats labels as sorted terms, such as `a=b,c=d` (labels.FormatLabels), or `<none>` if there
+  /// are none.
   static func labels(_ labels: JSONValue?) -> String {
     let terms = (labels?.object?.members ?? []).map { "\($0.name)=\($0.value.string ?? "")" }
     return terms.isEmpty ? CellPlaceholder.none : terms.sorted().joined(separator: ",")
@@ -210,7 +211,7 @@ enum CellList {
   static func strings(_ list: JSONValue?) -> [String] { (list?.array ?? []).compactMap(\.string) }
 }
 
-/// How long ago something was, as kubectl says it (apimachinery duration.HumanDuration).
+/// Formats ages as kubectl does (apimachinery duration.HumanDuration).
 public enum Age {
   static func text(since time: WallTime?, now: WallTime) -> String {
     guard let time else { return CellPlaceholder.unknown }
@@ -219,7 +220,7 @@ public enum Age {
     return text(seconds: milliseconds / 1000)
   }
 
-  /// Words a span of time: `90s`, `3h20m`, `5d`.
+  /// Formats a duration: `90s`, `3h20m`, `5d`.
   public static func text(seconds: Int64) -> String {
     if seconds < -1 { return "<invalid>" }
     if seconds < 0 { return "0s" }

@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// The row of a Pod: what is most telling of its containers' states stands for the whole.
+/// The table row of a Pod. The most significant container state is shown as the pod's status.
 struct PodCells {
   static let columns: [ObjectTable.Column] = [
     .name, .init("Ready", "Ready containers out of all containers."),
@@ -24,7 +24,7 @@ struct PodCells {
   private var ready = 0
   private var total: Int
   private var restarts: Int64 = 0
-  /// Of the init containers that run beside the others.
+  /// The restart count of the sidecar containers.
   private var sidecarRestarts: Int64 = 0
   private var lastRestart: WallTime?
   private var lastSidecarRestart: WallTime?
@@ -126,7 +126,7 @@ struct PodCells {
     restarts = sidecarRestarts
     lastRestart = lastSidecarRestart
     var hasRunning = false
-    // The first container's reason counts: it is looked at last.
+    // Iterate in reverse, so that the first container's reason wins.
     for container in (status?["containerStatuses"]?.array ?? []).reversed() {
       count(container, isSidecar: false)
       let state = container["state"]
@@ -144,7 +144,7 @@ struct PodCells {
     }
   }
 
-  /// How a container ended.
+  /// Returns the reason, signal or exit code of a terminated container.
   private static func terminationReason(_ terminated: JSONValue) -> String {
     if let reason = terminated["reason"]?.string, !reason.isEmpty { return reason }
     if let signal = terminated["signal"]?.int64, signal != 0 { return "Signal:\(signal)" }

@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// The rows of storage.
+/// The table rows of storage kinds.
 extension TableRows {
   static let storage: [String: TableRows] = [
     "persistentvolumes": persistentVolume, "persistentvolumeclaims": persistentVolumeClaim,
@@ -44,7 +44,7 @@ extension TableRows {
     .init("StorageClass", "The requested StorageClass."), attributesClass, .age, volumeMode,
   ]) { row in
     let volume = row.spec?["volumeName"]?.string ?? ""
-    // What a claim holds counts only once it has a volume.
+    // A claim's capacity and access modes are shown only after it is bound.
     let boundStatus = volume.isEmpty ? nil : row.status
     return [
       row.name, .string(phase(row)), .string(volume),
@@ -73,7 +73,7 @@ extension TableRows {
     ("ReadWriteOncePod", "RWOP"),
   ]
 
-  /// In Kubernetes' order, each once.
+  /// Returns the abbreviated access modes, without duplicates, in Kubernetes' order.
   private static func accessModes(_ modes: JSONValue?) -> String {
     let modes = CellList.strings(modes)
     return shortModes.filter { modes.contains($0.long) }.map(\.short).joined(separator: ",")

@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// The rows of what runs.
+/// The table rows of workload kinds.
 extension TableRows {
   static let workloads: [String: TableRows] = [
     "pods": TableRows(PodCells.columns) { PodCells($0).cells },
@@ -137,7 +137,7 @@ extension TableRows {
   }
 }
 
-/// A selector as it is typed (meta/v1 FormatLabelSelector).
+/// Formats a label selector as text (meta/v1 FormatLabelSelector).
 enum LabelTerms {
   static func text(_ json: JSONValue?) -> String {
     guard let object = json?.object else { return CellPlaceholder.none }
@@ -162,7 +162,7 @@ enum LabelTerms {
   }
 }
 
-/// What a HorizontalPodAutoscaler measures: `cpu: 12%/80%`.
+/// Formats the metrics of a HorizontalPodAutoscaler: `cpu: 12%/80%`.
 enum MetricCells {
   static func text(_ row: TableRow) -> String {
     let metrics = row.spec?["metrics"]?.array ?? []
@@ -173,7 +173,7 @@ enum MetricCells {
     return CellList.text(texts, max: 2, separator: ", ")
   }
 
-  /// By the metric's place: the status lists what was measured in the order of the spec.
+  /// Formats one metric. The status lists the current values in the same order as the spec.
   private static func text(_ metric: JSONValue, _ measured: JSONValue?) -> String {
     let type = metric["type"]?.string ?? ""
     guard let field = fields[type] else { return "<unknown type>" }

@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// Each default has to be a value that its own schema takes, without fields that would be pruned.
+/// Checks that each default is valid for its own schema and has no fields that would be pruned.
 struct DefaultsCheck {
   private var findings: FieldErrorCollector
   /// All defaults of a schema share the budgets that one object has for its values and rules.
@@ -40,7 +40,7 @@ struct DefaultsCheck {
     }
   }
 
-  /// Metadata is pruned by the schema of ObjectMeta, so a default there may have further fields.
+  /// Metadata is pruned by the schema of ObjectMeta, so a default there may have additional fields.
   private mutating func check(_ value: JSONValue, _ node: SchemaNode, isInMetadata: Bool) {
     var pruning = Pruning()
     do {

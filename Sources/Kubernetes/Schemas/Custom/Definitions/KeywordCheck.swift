@@ -2,15 +2,15 @@ import Base
 import JSON
 import Objects
 
-/// Checks that a schema has only keywords that Kubernetes supports, and that they go together.
+/// Checks that a schema uses only keywords that Kubernetes supports, in valid combinations.
 struct KeywordCheck {
   private(set) var findings: FieldErrorCollector
-  /// The schema has a keyword with which its structure cannot be judged.
+  /// Whether the schema has a keyword that prevents checking its structure.
   private(set) var hasUnsupported = false
 
   init(at path: String) { findings = FieldErrorCollector(at: path) }
 
-  /// `resourceField` is `apiVersion`, `kind` or `metadata` within that field of a resource.
+  /// `resourceField` is set within the `apiVersion`, `kind` or `metadata` field of a resource.
   mutating func check(
     _ schema: JSONObject, isRoot: Bool = false, resourceField: (name: String, isOfRoot: Bool)? = nil
   ) {

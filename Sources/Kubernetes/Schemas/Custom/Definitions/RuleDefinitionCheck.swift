@@ -3,14 +3,14 @@ import CEL
 import JSON
 import Objects
 
-/// Compiles all rules of a schema, and holds their estimated costs against Kubernetes' limits.
+/// Compiles all rules of a schema, and checks their estimated costs against Kubernetes' limits.
 struct RuleDefinitionCheck {
   private(set) var findings: FieldErrorCollector
-  /// These expressions are the reason of an error, or would be if they were not tolerated.
+  /// The expressions that cause an error, or would if they were not tolerated.
   private(set) var rejectedExpressions: Set<String> = []
   private let tolerated: Set<String>
   private var totalCost = 0.0
-  /// These take at least a hundredth of the schema's budget each.
+  /// The expressions that each use at least one percent of the schema's budget.
   private var expensive: [(path: String, cost: Double)] = []
 
   private static let ruleCostMax = 10_000_000.0
@@ -35,8 +35,8 @@ struct RuleDefinitionCheck {
       .forbidden, "", Self.overBudgetMessage(of: name, by: totalCost / Self.schemaCostMax))
   }
 
-  /// `occurrences` says how many such values an object can have; nil where no schema bounds that.
-  /// `uncorrelatedList` is the outermost list around the node whose items have no keys.
+  /// `occurrences` is the maximum number of such values in an object, or nil if it is unbounded.
+  /// `uncorrelatedList` is the outermost enclosing list whose items have no keys.
   private mutating func check(_ node: SchemaNode, occurrences: Double?, uncorrelatedList: String?) {
     guard node.features.contains(.rules) else { return }
     func times(_ keyword: String) -> Double? {

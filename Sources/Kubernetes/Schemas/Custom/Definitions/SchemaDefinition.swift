@@ -2,11 +2,12 @@ import Base
 public import JSON
 public import Objects
 
-/// Judges the schema of a CustomResourceDefinition before it is stored, in the order and the words
-/// of Kubernetes: its structure, its defaults, its keywords, then its rules.
+/// Validates the schema of a CustomResourceDefinition before it is stored, in the same order and
+/// with the same messages as Kubernetes: structure, defaults, keywords, then rules.
 public enum SchemaDefinition {
-  /// `path` is that of `openAPIV3Schema`. `stored` are the schemas of the definition that an update
-  /// replaces: what was wrong there already holds nobody up, since older releases checked less.
+  /// `path` is the path of `openAPIV3Schema`. `stored` are the schemas of the definition that an
+  /// update replaces. Errors that they already had are tolerated, because older releases validated
+  /// less.
   public static func errors(
     in schema: JSONObject, at path: String, hasStatus: Bool, replacing stored: [JSONObject] = []
   ) -> [FieldError] {
@@ -41,7 +42,8 @@ public enum SchemaDefinition {
     return (errors + rules.findings.errors, rules.rejectedExpressions)
   }
 
-  /// The status is validated apart from the rest, so the root may not tie the two together.
+  /// The status is validated separately, so the root must not have keywords that relate it to other
+  /// fields.
   private static func statusSubresourceErrors(in schema: JSONObject, at path: String)
     -> [FieldError]
   {
@@ -69,19 +71,20 @@ public enum SchemaDefinition {
 }
 
 extension JSONObject {
-  /// Tells whether a keyword says anything. Go's structs cannot tell an empty one from none.
+  /// Returns whether a keyword is set. Go's structs do not distinguish an empty value from a
+  /// missing one.
   func has(_ keyword: String) -> Bool {
     guard let value = self[keyword], !value.isNull else { return false }
     return ["default", "not", "items", "additionalProperties", "additionalItems"].contains(keyword)
       || ![false, "", [], [:]].contains(value)
   }
 
-  /// These are the schemas under `properties`.
+  /// The schemas under `properties`.
   var properties: [(name: String, schema: JSONObject)] {
     (self["properties"]?.object?.members ?? []).map { ($0.name, $0.value.object ?? JSONObject()) }
   }
 
-  /// These are the schemas under `allOf`, `anyOf`, `oneOf` and `not`, with their places.
+  /// The schemas under `allOf`, `anyOf`, `oneOf` and `not`, with their paths.
   var branches: [(place: String, schema: JSONObject)] {
     ["allOf", "anyOf", "oneOf"].flatMap { keyword in
       list(keyword).enumerated().map { ("\(keyword)[\($0)]", $1.object ?? JSONObject()) }

@@ -3,11 +3,11 @@ import JSON
 import Objects
 import Regex
 
-/// A schema is structural where it gives each field a type outside of `allOf`, `anyOf`, `oneOf` and
-/// `not`, and only restricts values within them. Pruning and defaulting rely on that.
+/// Checks that a schema is structural: each field has a type outside `allOf`, `anyOf`, `oneOf` and
+/// `not`, and those keywords only restrict values. Pruning and defaulting rely on this.
 struct StructureCheck {
   private var findings: FieldErrorCollector
-  /// Large definitions repeat a few patterns hundreds of times.
+  /// The patterns already validated. Large definitions repeat a few patterns hundreds of times.
   private var validPatterns: Set<String> = []
 
   private enum Level: String {
@@ -16,7 +16,7 @@ struct StructureCheck {
     case field = "for specified object fields"
   }
 
-  /// The errors are sorted by their texts.
+  /// Returns the errors, sorted by their text.
   static func errors(in schema: JSONObject, at path: String) -> [FieldError] {
     var check = StructureCheck(findings: FieldErrorCollector(at: path))
     check.check(schema, .root)
@@ -103,8 +103,8 @@ struct StructureCheck {
 
   // MARK: - Branches
 
-  /// The one place where a branch may name types is `anyOf: [integer, string]`, either at a node or
-  /// first in its `allOf`.
+  /// A branch may specify types only as `anyOf: [integer, string]`, either on a node or in the
+  /// first entry of its `allOf`.
   private mutating func checkRestrictions(
     of schema: JSONObject, mayBeIntOrString: Bool, isBranch: Bool = false
   ) {
@@ -150,8 +150,8 @@ struct StructureCheck {
     }
   }
 
-  /// A branch of the root may speak only of fields that are declared outside of it. Kubernetes does
-  /// not ask this of deeper branches, and definitions rely on that.
+  /// A branch of the root may reference only fields that are declared outside it. Kubernetes does
+  /// not require this of deeper branches, and definitions rely on that.
   private mutating func checkDeclared(
     _ branch: JSONObject, at location: String, in schema: JSONObject?
   ) {
@@ -176,7 +176,7 @@ struct StructureCheck {
 }
 
 extension FieldErrorCollector {
-  /// Reports a schema whose type is missing or another than the wanted one.
+  /// Reports an error if the schema's type is missing or is not the expected one.
   mutating func requireType(_ expected: String, of schema: JSONObject, _ condition: String) {
     let type = schema.text("type")
     if type.isEmpty {

@@ -6,21 +6,21 @@ import Objects
 /// Runs the rules of a schema on a value, within Kubernetes' budgets.
 struct RuleCheck {
   private(set) var errors: [FieldError] = []
-  /// These are the failures of rules on values that an update has left as they were.
+  /// The rule failures on values that an update did not change.
   private(set) var warnings: [String] = []
   var path = FieldPath()
   private var budget = RuleCheck.objectCostMax
   /// A constant rule costs nothing, so the number of evaluations has a limit too.
   private var evaluationsLeft = 1_000_000
-  /// No further rule runs once a budget is spent.
+  /// Whether a budget is exhausted, after which no more rules run.
   private var isStopped = false
 
   private static let ruleCostMax: UInt64 = 1_000_000
   private static let objectCostMax: UInt64 = 10_000_000
   private static let messageBytesMax = 5 << 10
 
-  /// A subject is a value on one side of an update. Its form for rules is made for the first rule
-  /// that needs it, and the rules further down take theirs from that.
+  /// The old or the new value in an update. It is converted to a CEL value for the first rule that
+  /// needs it, and nested rules reuse parts of that conversion.
   private struct Operand {
     let json: JSONValue
     var converted: Value?
@@ -85,8 +85,8 @@ struct RuleCheck {
     }
   }
 
-  /// Returns the error of a rule that is false. What keeps it from giving any verdict is noted at
-  /// once, because no update is forgiven that.
+  /// Returns the error for a rule that evaluates to false. Compile and evaluation errors are
+  /// recorded immediately, because ratcheting does not apply to them.
   private mutating func failure(
     of rule: ValidationRule, _ variables: [String: Value], _ node: SchemaNode
   )
@@ -146,7 +146,7 @@ struct RuleCheck {
     }
   }
 
-  /// Returns the result of the `messageExpression`, where that is one line of text.
+  /// Returns the result of the `messageExpression`, if it is a single line of text.
   private mutating func message(of rule: ValidationRule, _ variables: [String: Value]) -> String? {
     guard case .success(let expression)? = rule.message else { return nil }
     do {
@@ -156,7 +156,7 @@ struct RuleCheck {
         ? nil : text
     } catch {
       guard error == .overBudget else { return nil }
-      // The rules that are skipped from here on might have refused the object.
+      // The rules that are skipped from here on might have rejected the object.
       errors.append(
         FieldError(
           path: path.text.isEmpty ? FieldPath.rootText : path.text, type: .invalid,
@@ -166,7 +166,7 @@ struct RuleCheck {
     }
   }
 
-  /// Such an error shows the type of the value, and never the value.
+  /// Creates a rule error. It shows the type of the value, never the value itself.
   private func error(
     _ type: FieldError.ErrorType, _ detail: String, _ node: SchemaNode, at field: String = ""
   ) -> FieldError {

@@ -1,15 +1,15 @@
 import CEL
 import JSON
 
-/// A shape is what a rule knows of a value before it runs: its type and how large it can be
+/// The static information that a rule has about a value: its type and its maximum size
 /// (k8s.io/apiserver, pkg/cel/common).
 struct RuleTypeInfo {
   let type: CELType
   let bound: SizeBound
-  /// The shortest JSON of such a value has so many bytes.
+  /// The size of the shortest JSON encoding of such a value, in bytes.
   let bytesMin: UInt64
 
-  /// A value without bounds is taken to be as large as a request can hold.
+  /// An unbounded value is assumed to be as large as a request can be.
   static let requestBytesMax: UInt64 = 3 << 20
 
   private init(_ type: CELType, count: UInt64 = 1, bytesMin: UInt64) {
@@ -22,8 +22,8 @@ struct RuleTypeInfo {
     self.bytesMin = bytesMin
   }
 
-  /// It fails for a schema without a type, whose values rules cannot see. `name` is the name of an
-  /// object's type in messages.
+  /// Returns nil for a schema without a type, whose values rules cannot access. `name` is the name
+  /// of an object's type in messages.
   init?(_ schema: JSONObject, isRoot: Bool = false, name: String = "selfType0") {
     if schema["x-kubernetes-int-or-string"] == true {
       self.init(.dyn, count: Self.textBytesMax(schema), bytesMin: 1)
@@ -93,7 +93,7 @@ struct RuleTypeInfo {
       .object(name: name, fields: types), SizeBound(count: 0, fields: bounds), bytesMin: bytesMin)
   }
 
-  /// Rules see a resource's type and name, whether or not its schema has them.
+  /// Adds a resource's type and name fields, which rules can access even if the schema omits them.
   private static func withResourceFields(_ properties: JSONObject) -> JSONObject {
     let text: JSONValue = ["type": "string"]
     var metadata = properties["metadata"]?["properties"]?.object ?? JSONObject()
@@ -110,7 +110,7 @@ extension JSONObject {
   func count(_ keyword: String) -> UInt64? { self[keyword]?.int64.map(UInt64.init(clamping:)) }
 }
 
-/// Rules spell the names of properties as identifiers: `a-b` is `a__dash__b`.
+/// Escapes property names as CEL identifiers: `a-b` becomes `a__dash__b`.
 enum RuleNames {
   private static let reserved: Set = [
     "true", "false", "null", "in", "as", "break", "const", "continue", "else", "for", "function",
@@ -120,7 +120,8 @@ enum RuleNames {
     ("__", "__underscores__"), (".", "__dot__"), ("-", "__dash__"), ("/", "__slash__"),
   ]
 
-  /// A reserved word has two spellings, and a name with other signs than these has none.
+  /// Returns the identifiers for a property: two for a reserved word, and none for a name with
+  /// unsupported characters.
   static func identifiers(of name: String) -> [String] {
     func isAlphanumeric(_ byte: UInt8) -> Bool {
       (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte | 0x20)

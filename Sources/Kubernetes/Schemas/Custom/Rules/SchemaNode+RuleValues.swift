@@ -31,7 +31,8 @@ extension SchemaNode {
     }
   }
 
-  /// Rules cannot name a preserved field, but `self == oldSelf` has to notice its change.
+  /// Rules cannot reference a preserved unknown field, but `self == oldSelf` must detect a change
+  /// to it.
   private func ruleValue(of member: JSONObject.Member) -> Value {
     if isResource, member.name == "metadata", var metadata = member.value.object {
       let known = properties["metadata"]?.properties

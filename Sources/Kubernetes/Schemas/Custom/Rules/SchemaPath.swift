@@ -1,6 +1,6 @@
 public import JSON
 
-/// A schema path names a field that a schema declares, as `.spec.labels['app']` does. The
+/// Resolves a path to a field that a schema declares, such as `.spec.labels['app']`. The
 /// `fieldPath` of a rule and the `jsonPath` of a selectable field are such paths.
 public enum SchemaPath {
   public enum ResolveError: String, Error {
@@ -9,7 +9,7 @@ public enum SchemaPath {
     case syntax = "expected .name or ['name']"
   }
 
-  /// Returns the path as errors spell it, and the schema at its end.
+  /// Returns the path as errors print it, and the schema of the field.
   public static func resolve(_ text: String, in schema: JSONObject, allowsBrackets: Bool = true)
     -> Result<(path: String, schema: JSONObject), ResolveError>
   {

@@ -3,21 +3,22 @@ import CEL
 import JSON
 import Objects
 
-/// A rule is one compiled entry of `x-kubernetes-validations`.
+/// A compiled entry of `x-kubernetes-validations`.
 struct ValidationRule: Sendable {
-  /// This is the entry as it was written.
+  /// The source JSON of the entry.
   let source: JSONObject
   let test: Result<CELExpression, CompileFailure>
   let message: Result<CELExpression, CompileFailure>?
-  /// The error is reported at this path below the rule's own place. It is empty for that place.
+  /// The path, relative to the rule's location, at which an error is reported. Empty for that
+  /// location itself.
   let fieldPath: String
 
-  /// A fault says in Kubernetes' words why an expression cannot be used.
+  /// The reason that an expression cannot be used, with Kubernetes' message.
   struct CompileFailure: Error {
     let text: String
   }
 
-  /// Compiles the rules of one schema, without those of the schemas within it.
+  /// Compiles the rules of one schema, excluding those of nested schemas.
   static func all(of schema: JSONObject, isRoot: Bool) -> [ValidationRule] {
     let type = RuleTypeInfo(schema, isRoot: isRoot)?.type
     return schema.list("x-kubernetes-validations").map {
@@ -61,14 +62,14 @@ struct ValidationRule: Sendable {
       }
   }
 
-  /// A transition rule compares a value with the one that it replaces.
+  /// Whether this is a transition rule, which compares a value with its previous value.
   var isTransition: Bool {
     if case .success(let test) = test { test.variables.contains("oldSelf") } else { false }
   }
 
   var hasOptionalOldSelf: Bool { source["optionalOldSelf"] == true }
 
-  /// Errors name a rule by its message, or else by its text.
+  /// The name of the rule in errors: its message, or otherwise its expression.
   var title: String {
     String(source.text(source.text("message").isEmpty ? "rule" : "message").trimmed)
   }

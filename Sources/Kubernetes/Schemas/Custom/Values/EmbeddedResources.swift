@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// An object with `x-kubernetes-embedded-resource` needs a type, and metadata that could be stored.
+/// Validates objects with `x-kubernetes-embedded-resource`, which need a type and valid metadata.
 enum EmbeddedResources {
   static func errors(in value: JSONValue, _ root: SchemaNode, at base: String = "") -> [FieldError]
   {

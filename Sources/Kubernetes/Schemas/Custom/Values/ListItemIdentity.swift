@@ -3,9 +3,9 @@ import CEL
 import JSON
 import Objects
 
-/// The items of a set or of a map list have identities (`x-kubernetes-list-type`).
+/// Matches the items of a set or a map list by their identity (`x-kubernetes-list-type`).
 enum ListItemIdentity {
-  /// Returns an error for the second item of each identity that comes more than once.
+  /// Returns an error for the second occurrence of each duplicate identity.
   static func duplicates(in value: JSONValue, _ root: SchemaNode) -> [FieldError] {
     var findings = FieldErrorCollector()
     root.visit(value, having: .uniqueItems, &findings) { value, node, findings in
@@ -21,8 +21,8 @@ enum ListItemIdentity {
     return findings.errors
   }
 
-  /// Returns for each item the one with its keys in the old list. Only the items of a map list have
-  /// such counterparts; the result is nil for other lists.
+  /// Returns, for each item, the item with the same keys in the old list. Returns nil unless the
+  /// list is a map list.
   static func counterparts(of items: [JSONValue], in old: JSONValue?, _ node: SchemaNode)
     -> [JSONValue?]?
   {

@@ -2,13 +2,13 @@ import Base
 import JSON
 import Objects
 
-/// Pruning drops what a schema does not know. Each step returns nil for a value that stays as it
-/// is, so that nothing is copied for an object without unknown fields.
+/// Removes the fields that a schema does not declare. Each step returns nil for an unchanged value,
+/// so that an object without unknown fields is not copied.
 struct Pruning {
   private(set) var unknownFields: [String] = []
   private var path = FieldPath()
 
-  /// Further unknown fields are dropped without being named.
+  /// Unknown fields beyond this limit are removed without being reported.
   private static let unknownFieldsMax = 256
   private static let empty = SchemaNode(JSONObject())
 
@@ -75,7 +75,7 @@ struct Pruning {
       recordUnknown("")
       return .drop
     }
-    // A map's entry can get its default only while its key is there.
+    // A map entry can get its default only if its key is kept.
     if member.value.isNull, !memberSchema.isNullable,
       property != nil || memberSchema.defaultValue == nil
     {

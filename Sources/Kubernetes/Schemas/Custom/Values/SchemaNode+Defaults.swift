@@ -1,8 +1,8 @@
 import JSON
 
 extension SchemaNode {
-  /// Returns the value with its defaults, or nil where it lacks none. A null that is not nullable
-  /// counts as absent.
+  /// Returns the value with its defaults applied, or nil if none is missing. A null that is not
+  /// nullable is treated as missing.
   ///
   /// The added bytes are subtracted from `budget`. The result is incomplete if it is negative.
   func withDefaults(_ value: JSONValue, budget: inout Int) -> JSONValue? {

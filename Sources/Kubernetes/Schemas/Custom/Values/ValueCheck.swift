@@ -6,7 +6,7 @@ import Regex
 
 /// Validates values against OpenAPI keywords, with the messages of kube-openapi's validator.
 struct ValueCheck {
-  /// The paths of the findings begin at the checked value, as the messages spell them.
+  /// The collected errors. Their paths are relative to the checked value, as in the messages.
   private var findings = FieldErrorCollector()
   /// The remaining steps for all values. The cost of branches and patterns is the product of the
   /// sizes of schema and value. One step is one instruction of a pattern or one byte of a value.
@@ -14,8 +14,8 @@ struct ValueCheck {
   private static let stepsPerValue = 16
   private static let stepsPerError = 128
 
-  /// `base` is the path of the value itself. Errors of parts that equal their counterparts in `old`
-  /// are left out, which Kubernetes calls ratcheting.
+  /// `base` is the path of the value itself. Errors in parts that are unchanged from `old` are
+  /// omitted, which Kubernetes calls ratcheting.
   mutating func errors(
     in value: JSONValue, replacing old: JSONValue?, _ node: SchemaNode, at base: String = ""
   ) -> [FieldError] {
@@ -106,7 +106,7 @@ struct ValueCheck {
     findings.report(type, value: value, "\(findings.path.text) in body \(requirement)")
   }
 
-  // MARK: - Limits
+  // MARK: - Constraints
 
   private mutating func check(_ value: JSONValue, against constraints: ValueConstraints) {
     checkBranches(of: value, constraints)
@@ -138,7 +138,7 @@ struct ValueCheck {
   }
 
   private mutating func check(_ text: String, _ constraints: ValueConstraints) {
-    // The length counts characters, although Kubernetes' message speaks of bytes.
+    // The length counts characters, although Kubernetes' message refers to bytes.
     if let maximum = constraints.length.most, text.utf8.count > maximum,
       text.unicodeScalars.count > maximum
     {
@@ -218,9 +218,8 @@ struct ValueCheck {
     return findings.errors
   }
 
-  /// Returns the errors of the branch that comes nearest. As in Kubernetes, a branch that fails
-  /// only within a choice of its own, such as between two formats, is nearer than one that is ruled
-  /// out.
+  /// Returns the errors of the branch that matches best. As in Kubernetes, a branch that fails only
+  /// in a nested choice, such as between two formats, is a better match than one that is ruled out.
   private func closest(_ outcomes: [[FieldError]]) -> [FieldError] {
     func distance(_ errors: [FieldError]) -> Int {
       errors.firstIndex { $0.path.isEmpty }.map { $0 + 1 } ?? errors.count
@@ -228,7 +227,7 @@ struct ValueCheck {
     return outcomes.min { distance($0) < distance($1) } ?? []
   }
 
-  /// Kubernetes names the place of such an error in its message, and not as its field.
+  /// Kubernetes puts the path of such an error in its message, not in its field.
   private mutating func failBranches(_ requirement: String, _ causes: [FieldError]) {
     guard findings.errors.count < FieldErrorCollector.errorsMax else { return }
     let detail = "\(GoText.quoted(findings.path.text)) \(requirement)"
@@ -238,7 +237,7 @@ struct ValueCheck {
 }
 
 extension JSONNumber {
-  /// Integers are compared exactly, since a double cannot tell large ones apart.
+  /// Integers are compared exactly, because a double cannot distinguish large ones.
   func isLess(than other: JSONNumber) -> Bool {
     if let left = int64, let right = other.int64 { return left < right }
     return (Double(text) ?? .nan) < (Double(other.text) ?? .nan)
