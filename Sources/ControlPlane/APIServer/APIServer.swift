@@ -7,14 +7,14 @@ public import Linux
 public import StoreClient
 import Transport
 
-/// Runs one `APICore` on a loop and real connections.
+/// Runs one `APICore` on an event loop with real connections.
 ///
-///     RequestDesk --\               /--> GzipAnswers --> RequestDesk
-///     StoreCaller ---+--> APICore --+--> StoreCaller
-///     workers ------/               \--> workers, Upstreams, PageDesk --> RequestDesk
+///     RequestDispatcher --\               /--> GzipResponses --> RequestDispatcher
+///     StoreCaller ---------+--> APICore --+--> StoreCaller
+///     workers ------------/               \--> workers, UpstreamProxy, DashboardRequests
 ///
-/// Answers leave in the turn of the loop that brought their requests, where the core has them by
-/// then. Every verb is for the loop's thread.
+/// If the core can respond immediately, the response is sent in the same loop iteration as the
+/// request. All methods must be called on the loop's thread.
 public final class APIServer {
   private let loop: EventLoop
   private let logger: Logger
@@ -36,25 +36,25 @@ public final class APIServer {
   private var issuerChecks: RepeatingTimer?
   private var onReady: (() -> Void)?
   private var onStopped: (() -> Void)?
-  /// Where it listens, with the port that the kernel chose if 0 was asked for.
+  /// The listening address, with the port that the kernel chose if port 0 was requested.
   public private(set) var address: SocketAddress
 
   private enum Limits {
-    /// From being told to end to ending, whoever still waits for an answer.
+    /// The maximum duration of a shutdown, even if requests are still in flight.
     static let shutdownTimeout = Duration.seconds(10)
-    /// For clients that have just connected to ask. One that has rested for `idleThreshold` is not about
-    /// to.
+    /// The time for newly connected clients to send a request. A connection that is idle for
+    /// `idleThreshold` is not waited for.
     static let requestGracePeriod = Duration.seconds(2)
     static let idleThreshold = Duration.milliseconds(250)
-    /// For connections to take their last bytes.
+    /// The time for connections to flush their remaining output.
     static let flushTimeout = Duration.seconds(2)
     static let pollInterval = Duration.milliseconds(10)
-    /// Of one connection: a thousand clients that do not read hold a quarter of a GiB.
+    /// The output buffer limits of one connection. A thousand clients that do not read use 256 MiB.
     static let writeBufferMarks = TCPConnection.Watermarks(low: 64 << 10, high: 256 << 10)
   }
 
-  /// Listens at once; requests are answered once the view of the store is filled. Until then a
-  /// predecessor goes on answering.
+  /// Listens immediately, and serves requests once the watch cache is filled. Until then, a
+  /// predecessor keeps serving.
   public init(
     _ configuration: APIServerConfiguration, client: StoreClient, workers: WorkerPool,
     loop: EventLoop, logger: Logger
@@ -124,7 +124,7 @@ public final class APIServer {
     Privileges.release()
   }
 
-  /// Takes the predecessor's sockets now, so that a wrong pid is an error of the start.
+  /// Obtains the predecessor's sockets now, so that a wrong PID causes an error at startup.
   private func takeOver(
     _ predecessor: Predecessor, at hosts: [SocketHost], _ settings: ChannelSettings
   ) throws(Errno) {
@@ -157,14 +157,14 @@ public final class APIServer {
     }
   }
 
-  /// Begins to fill the view.
+  /// Starts to fill the watch cache.
   public func start() {
     host.core.crashContext.reportCrashes()
     host.enqueue(.start)
   }
 
-  /// Takes no further connections, ends watches, lets requests have their answers; then `body`
-  /// runs.
+  /// Stops accepting connections, closes watches, completes in-flight requests, and then calls
+  /// `body`.
   public func stop(then body: @escaping () -> Void) {
     guard onStopped == nil else { return }
     onStopped = body
@@ -175,7 +175,7 @@ public final class APIServer {
     loop.schedule(after: Limits.shutdownTimeout) { [weak self] in self?.finish() }
   }
 
-  /// Clients that are about to ask still get their answers.
+  /// Waits briefly for clients that are about to send a request, and then drains.
   private func drain(by limit: Instant) {
     if dispatcher?.expectsRequests(within: Limits.idleThreshold) == true, Machine.now() < limit {
       loop.schedule(after: Limits.pollInterval) { [weak self] in self?.drain(by: limit) }
@@ -186,7 +186,7 @@ public final class APIServer {
     host.enqueue(.stop)
   }
 
-  /// The view holds every API object: requests can be answered.
+  /// Whether the watch cache has every API object, so that requests can be served.
   public var isReady: Bool { host.core.isReady }
 
   // MARK: - Events
@@ -196,7 +196,7 @@ public final class APIServer {
     if onReady != nil, isReady { onReady.take()?() }
   }
 
-  /// Hands what the desk tells to the one that is answering the request.
+  /// Routes a connection event to the component that is handling the request.
   private func receive(_ event: APICore.Event) {
     if case .closed(let id) = event { history?.clientDisconnected(id) }
     if dashboard?.handle(event) == true { return }
@@ -283,7 +283,7 @@ public final class APIServer {
     }
   }
 
-  // MARK: - The end
+  // MARK: - Shutdown
 
   private func finish() {
     issuerChecks?.cancel()

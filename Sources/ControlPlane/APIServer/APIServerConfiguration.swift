@@ -3,26 +3,26 @@ import Base
 public import Cryptography
 public import Linux
 
-/// How one API server is run.
+/// The configuration of one API server.
 public struct APIServerConfiguration: Sendable {
   public var core: APICore.Configuration
-  /// Where it listens; port 0 takes a free one.
+  /// The listening address. Port 0 selects a free port.
   public var address: SocketAddress
-  /// It listens at the same port of these too.
+  /// Additional addresses on which to listen, with the same port.
   public var additionalHosts: [SocketHost] = []
   /// The pid of an API server on this host whose listening sockets this one takes over.
   public var predecessor: Int32?
-  /// The server's certificate, and the authority that vouches for clients.
+  /// The serving certificate, and the CA for client certificates.
   public var tls: TLSContext
-  /// Nil: no service account has a token, and none is believed.
+  /// The service account keys. If nil, tokens are neither issued nor accepted.
   public var tokens: TokenKeys?
-  /// The client's side of connections to agents: nil for a server that reaches none.
+  /// The client TLS context for node agents, or nil if this server does not connect to them.
   public var agents: TLSContext?
-  /// The servers of extension APIs are shown this certificate. Without it, none is reached.
+  /// The client certificate for extension API servers. Without it, they cannot be reached.
   public var frontProxy: TLSCredentials?
-  /// The events of the core's audit policy go here.
+  /// The file for audit events.
   public var auditLog: AuditFile?
-  /// This answers the paths below `/page`. Without it, they are not found.
+  /// Serves the paths under `/page`. If nil, they are not found.
   public var dashboard: (any DashboardService)?
   /// Nil if the cluster history is disabled.
   public var history: HistoryConfiguration?
@@ -33,7 +33,7 @@ public struct APIServerConfiguration: Sendable {
     self.tls = tls
   }
 
-  /// The core's part, with what it tells others of the tokens' keys.
+  /// The core's configuration, with the public keys of the service account tokens.
   var coreWithKeys: APICore.Configuration {
     var core = core
     do throws(CryptoError) {
@@ -44,8 +44,8 @@ public struct APIServerConfiguration: Sendable {
     return core
   }
 
-  /// The settings of the port: clients are asked for certificates where `clients` names an
-  /// authority, and need not have one.
+  /// Returns the serving TLS settings. If `clients` names a CA bundle, client certificates are
+  /// requested but optional.
   public static func settings(
     _ credentials: TLSCredentials, clients: String?
   ) -> TLSSettings {
@@ -55,9 +55,9 @@ public struct APIServerConfiguration: Sendable {
   }
 }
 
-/// The keys of service accounts' tokens.
+/// The keys that sign and verify service account tokens.
 public struct TokenKeys: Sendable {
-  /// Nil where this API server gives no tokens.
+  /// Nil if this API server issues no tokens.
   public var signer: TokenSigner?
   public var verifier: TokenVerifier
 
@@ -66,7 +66,7 @@ public struct TokenKeys: Sendable {
     self.verifier = verifier
   }
 
-  /// Carries out one of the core's questions; on any thread.
+  /// Signs or verifies a token. It can be called on any thread.
   func perform(_ token: TokenOperation) -> ShellResponse {
     switch token {
     case .verify(let token):
@@ -82,7 +82,7 @@ public struct TokenKeys: Sendable {
   }
 }
 
-/// What workers answer.
+/// A token operation that runs on a worker thread.
 enum TokenOperation: Sendable {
   case verify(String)
   case sign(Bytes)

@@ -1,7 +1,7 @@
 import Base
 import EventLoop
 
-/// The page of one API server for Prometheus.
+/// The Prometheus metrics of one API server.
 final class APIServerMetrics {
   let registry = MetricsRegistry()
   let requests: RequestMetrics
@@ -24,7 +24,7 @@ final class APIServerMetrics {
     registry.addProcessMetrics()
   }
 
-  /// With the core's figures of this moment.
+  /// Renders the metrics with the core's current values.
   func render(revision: Int64, watches: Int) -> String {
     self.revision.set(revision)
     self.watches.set(watches)

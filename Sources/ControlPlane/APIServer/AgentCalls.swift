@@ -5,8 +5,8 @@ import HTTP
 import Linux
 import Transport
 
-/// Asks many agents for one request, a few at a time, and gathers their whole answers. It is used
-/// on the loop's thread only.
+/// Sends requests to many node agents with limited concurrency and collects their complete
+/// responses. Use it only on the loop's thread.
 final class AgentCalls {
   private let requests: [AgentRequest]
   private let client: HTTPClient
@@ -19,8 +19,8 @@ final class AgentCalls {
   private static let inFlightCountMax = 32
   private static let timeout = Duration.seconds(5)
 
-  /// Calls `completion` once, with an outcome for each request in their order. `client` is nil for
-  /// an API server that has no certificate for agents.
+  /// Calls `completion` once, with one outcome for each request, in order. `client` is nil if this
+  /// API server has no client certificate for node agents.
   static func sendAll(
     _ requests: [AgentRequest], by client: HTTPClient?,
     completion: @escaping ([OutboundCall.Outcome]) -> Void

@@ -7,17 +7,18 @@ import Linux
 import Objects
 import Transport
 
-/// Runs a `UsageCollector` on connections to the agents' ports. On the loop's thread only.
+/// Runs a `UsageCollector` over connections to the node agents. Use it only on the loop's thread.
 final class AgentUsage {
   private let host: CoreHost<UsageCollector>
-  /// Nil where this API server has no certificate for agents.
+  /// Nil if this API server has no client certificate for node agents.
   private let settings: ChannelSettings?
   private let loop: EventLoop
   private let logger: Logger
-  /// A connection for each node that was lately asked: a handshake costs far more than an answer.
+  /// One connection for each recently queried node, because a handshake costs far more than a
+  /// request.
   private var connections: [String: (agent: AgentRequest, client: HTTPClient)] = [:]
 
-  /// A kept connection that stays silent so long is followed by one new one.
+  /// A reused connection that does not respond within this time is replaced once by a new one.
   private static let timeout = Duration.seconds(5)
 
   init(

@@ -2,7 +2,8 @@ public import APIServerCore
 public import Base
 public import Linux
 
-/// The audit log's lines are appended to this file. Its calls block, so no loop makes them.
+/// The file that audit log lines are appended to. Its methods block, so do not call them on an
+/// event loop.
 ///
 /// Several API servers may share one file, and another program may move it away: it is opened and
 /// locked for each batch of lines.
@@ -12,7 +13,7 @@ public struct AuditFile: Sendable {
 
   private static let standardOutput = "-"
 
-  /// Makes the file and its folder, if they are missing. The path `-` is the standard output.
+  /// Creates the file and its directory if they are missing. The path `-` means standard output.
   public init(path: String, _ rotation: AuditRotation) throws(Errno) {
     self.path = path
     self.rotation = rotation
@@ -24,7 +25,7 @@ public struct AuditFile: Sendable {
   private var directory: String { Files.directory(of: path) }
   private var name: String { String(path.split(byte: "/").last ?? "") }
 
-  /// Appends whole lines, and sets the file aside whenever the next one does not fit.
+  /// Appends complete lines, and rotates the file whenever the next line does not fit.
   public func append(_ lines: [Bytes]) throws(Errno) {
     guard path != Self.standardOutput else {
       return try StandardStream.output.write(Bytes(joining: lines))
@@ -34,9 +35,9 @@ public struct AuditFile: Sendable {
       let file = try openReplacingForeignFile()
       try file.lock()
       let status = try file.status()
-      // A pipe or a device takes everything.
+      // A pipe or a device has no size limit.
       guard status.kind == .file else { return try file.write(Bytes(joining: Array(rest))) }
-      // Another server may have set the file aside while this one waited for the lock.
+      // Another server may have rotated the file while this one waited for the lock.
       guard Files.exists(path), try Files.status(path).inode == status.inode else { continue }
       var size = status.size
       let fitting = rest.prefix { line in
@@ -46,7 +47,7 @@ public struct AuditFile: Sendable {
       do throws(Errno) {
         try file.write(Bytes(joining: Array(fitting)))
       } catch {
-        // Half a line would spoil the next one too, once the disk has room again.
+        // A partial line would corrupt the next line once the disk has free space again.
         try file.truncate(to: status.size)
         throw error
       }

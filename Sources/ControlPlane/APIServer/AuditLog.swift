@@ -3,10 +3,10 @@ import Base
 import EventLoop
 import Linux
 
-/// Hands audit events to a thread of their own, which encodes and writes them batch by batch.
+/// Passes audit events to a dedicated thread, which encodes and writes them in batches.
 ///
-/// The loop never waits for the disk. Events that find the backlog full are lost, counted and
-/// warned of. Every verb is for the loop's thread.
+/// The loop never waits for the disk. If the backlog is full, events are dropped and counted, and a
+/// warning is logged. Call all methods on the loop's thread.
 final class AuditLog {
   private static let backlogBytesMax = 64 << 20
 
@@ -19,7 +19,7 @@ final class AuditLog {
   private var backlog: [AuditEvent] = []
   private var backlogBytes = 0
   private var isWriting = false
-  /// The last warning is not repeated until a batch has been written without a loss.
+  /// Suppresses repeated warnings until a batch has been written without dropping events.
   private var isFailing = false
   private var hasOverflowed = false
 
@@ -37,7 +37,7 @@ final class AuditLog {
       labels: ["plugin": "log"])
   }
 
-  /// Every event has been written, or lost.
+  /// Whether every event has been written or dropped.
   var isIdle: Bool { !isWriting }
 
   func append(_ events: [AuditEvent]) {

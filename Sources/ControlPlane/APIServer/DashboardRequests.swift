@@ -1,35 +1,35 @@
 public import APIServerCore
 import EventLoop
 
-/// The page is an add-on, which the control plane cannot import. An API server reaches it through
-/// this seam, from tasks off its loop.
+/// The interface through which an API server calls the dashboard, from tasks outside its loop. The
+/// dashboard is an add-on, which the control plane cannot import.
 public protocol DashboardService: Sendable {
   /// Returns the request with the credentials of its session, or throws 401.
   func authenticate(_ request: APIRequest) async throws(APIStatus) -> APIRequest
 
-  /// Answers a request for a path below `/page`.
+  /// Handles a request for a path below `/page`.
   func handle(_ request: DashboardRequest) async -> APIResponse
 }
 
-/// Runs the page's work for requests in tasks, and brings the results back to the loop.
+/// Runs dashboard requests in tasks, and delivers the results on the loop.
 ///
-///     RequestDesk --a request with the page's key--> authenticate --> APICore
-///     APICore --a request below /page--> answer --> RequestDesk
+///     RequestDispatcher --request with a dashboard key--> authenticate --> APICore
+///     APICore --request below /page--> handle --> RequestDispatcher
 ///
-/// Every method is for the loop's thread.
+/// Call all methods on the loop's thread.
 final class DashboardRequests {
-  /// Anybody may start a look-up in the store here, so further requests are answered with 429.
+  /// Unauthenticated clients can trigger a store lookup, so requests above this limit get a 429.
   private static let tasksMax = 1024
 
   private let service: (any DashboardService)?
   private let dispatcher: RequestDispatcher
   private let loop: EventLoop
   private let deliver: (APICore.Event) -> Void
-  /// The clients of these requests still wait. A task outlasts a client that has gone.
+  /// The requests whose clients are still waiting. A task continues after its client disconnects.
   private var waiting: Set<RequestID> = []
   private var taskCount = 0
 
-  /// `deliver` hands an event to the core. Without a service, the page's paths are not found.
+  /// `deliver` passes an event to the core. Without a service, dashboard paths return 404.
   init(
     _ service: (any DashboardService)?, dispatcher: RequestDispatcher, loop: EventLoop,
     deliver: @escaping (APICore.Event) -> Void
@@ -40,7 +40,7 @@ final class DashboardRequests {
     self.deliver = deliver
   }
 
-  /// Returns false for an event that is not the page's.
+  /// Returns false if the event does not concern the dashboard.
   func handle(_ event: APICore.Event) -> Bool {
     if case .closed(let id) = event { return !waiting.isEmpty && waiting.remove(id) != nil }
     guard case .request(let id, let request) = event, request.hasPageKey else { return false }
@@ -57,7 +57,7 @@ final class DashboardRequests {
     return true
   }
 
-  /// Answers a request that the core has handed over.
+  /// Serves a request that the core has handed over.
   func open(_ id: RequestID, _ request: DashboardRequest) {
     run(for: id) { service async throws(APIStatus) -> APIResponse in
       await service.handle(request)
@@ -69,7 +69,7 @@ final class DashboardRequests {
     }
   }
 
-  /// Drops the results that are still to come.
+  /// Discards the results of the tasks that are still running.
   func close() { waiting = [] }
 
   private func run<Value: Sendable>(

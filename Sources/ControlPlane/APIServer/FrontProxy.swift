@@ -5,13 +5,13 @@ import EventLoop
 import HTTP
 import Transport
 
-/// The front proxy is the API server as a client of extension servers. It shows them its
-/// certificate, and verifies each by its own APIService. Every verb is for the loop's thread.
+/// The API server's client for extension API servers. It presents the proxy client certificate, and
+/// verifies each server as its APIService specifies. Call all methods on the loop's thread.
 final class FrontProxy {
   private let credentials: TLSCredentials?
   private let workers: WorkerPool
   private let loop: EventLoop
-  /// The oldest comes first. The client keeps the connections of the checks.
+  /// The HTTP clients, oldest first. Each keeps the connections of the availability checks open.
   private var clients: [(trust: TrustSettings, client: HTTPClient)] = []
 
   private static let clientCountMax = 64
@@ -21,7 +21,7 @@ final class FrontProxy {
     let verifiesServer: Bool
   }
 
-  /// No call can be made, for this reason.
+  /// The reason why a call cannot be started.
   struct SetupError: Error {
     let text: String
   }
@@ -32,7 +32,7 @@ final class FrontProxy {
     self.loop = loop
   }
 
-  /// Begins a call whose answer is read as it arrives, however long it lasts.
+  /// Starts a call whose response is streamed, with no limit on its duration.
   func stream(
     _ extensionCall: ExtensionCall, handler: @escaping (HTTPStreamEvent) -> Void
   ) throws(SetupError) -> HTTPConnection {
@@ -45,7 +45,7 @@ final class FrontProxy {
       headTimeout: call.timeout, handler: handler)
   }
 
-  /// Makes at least one call, side by side. `completion` gets the outcomes in their order.
+  /// Sends one or more calls concurrently. `completion` receives the outcomes in the same order.
   func sendAll(_ calls: [ExtensionCall], completion: @escaping ([OutboundCall.Outcome]) -> Void) {
     var outcomes = [OutboundCall.Outcome?](repeating: nil, count: calls.count)
     func record(_ outcome: OutboundCall.Outcome, at index: Int) {

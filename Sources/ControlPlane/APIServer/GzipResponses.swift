@@ -4,13 +4,13 @@ import Deflate
 import EventLoop
 import HTTP
 
-/// Carries the core's answers to the desk, and has workers compress the large ones on the way.
+/// Forwards the core's responses to the dispatcher, and compresses large ones on worker threads.
 ///
-///     gathering -> compressing, slice by slice -> sent
-///         `------> sent as it is, where it ends below the threshold
+///     buffering -> compressing, slice by slice -> sent
+///         `------> sent uncompressed if it ends below the threshold
 ///
-/// A list is held back while the workers or its client lag behind. Watches are never compressed.
-/// On the loop's thread only.
+/// A list is paused while the workers or its client lag behind. Watches are never compressed. Use
+/// it only on the loop's thread.
 final class GzipResponses {
   private let dispatcher: RequestDispatcher
   private let workers: WorkerPool
@@ -20,10 +20,10 @@ final class GzipResponses {
   private var onIdle: (() -> Void)?
 
   private final class PendingResponse {
-    /// Nil once it is sent.
+    /// Nil once the head has been sent.
     var head: (status: StatusCode, fields: HeaderFields)?
     var backlog = Bytes()
-    /// Nil while a worker has it.
+    /// Nil while a worker is using it.
     var deflater: Deflater? = Deflater(.gzip)
     var isComplete = false
     var isClientBehind = false
@@ -35,9 +35,9 @@ final class GzipResponses {
   }
 
   private enum Limits {
-    /// kube-apiserver compresses what is longer.
+    /// kube-apiserver compresses responses above this size.
     static let plainBytes = 128 << 10
-    /// A few milliseconds of work, for TLS handshakes wait for the same workers.
+    /// Limits a slice to a few milliseconds of work, because TLS handshakes use the same workers.
     static let sliceBytes = 256 << 10
   }
 
@@ -51,7 +51,7 @@ final class GzipResponses {
     self.notifyCore = notifyCore
   }
 
-  /// Runs `body` as soon as no answer is on its way through here.
+  /// Runs `body` as soon as no response is pending.
   func whenIdle(_ body: @escaping () -> Void) {
     if responses.isEmpty { body() } else { onIdle = body }
   }
@@ -95,9 +95,9 @@ final class GzipResponses {
     remove(id)
   }
 
-  // MARK: - From the desk
+  // MARK: - From the dispatcher
 
-  /// Returns true where the event has been dealt with, and the core is not to get it.
+  /// Returns true if the event was consumed and must not be passed to the core.
   func handle(_ event: APICore.Event) -> Bool {
     switch event {
     case .closed(let id):
@@ -144,7 +144,7 @@ final class GzipResponses {
   private func applyBackpressure(_ id: RequestID, _ pending: PendingResponse) {
     let mustWait =
       !pending.isComplete && (pending.isClientBehind || pending.backlog.count >= Limits.sliceBytes)
-    // Each `congested` is a sign of progress too, which renews the core's patience.
+    // Each `congested` event also signals progress, which resets the core's timeout.
     if mustWait {
       notifyCore(.congested(id))
     } else if pending.isCorePaused {

@@ -6,12 +6,12 @@ import HTTP
 import Linux
 import Transport
 
-/// Carries out calls to webhooks and to issuers of tokens. Every verb is for the loop's thread.
+/// Sends requests to webhooks and token issuers. Call all methods on the loop's thread.
 final class OutboundCaller {
   private let workers: WorkerPool
   private let loop: EventLoop
-  /// Each set of authorities has a client of its own, so that a connection that one of them has
-  /// verified never serves a call that trusts another. The one that was used last comes last.
+  /// One client for each CA bundle, so that a connection verified against one bundle never serves a
+  /// call that trusts another. The most recently used client is last.
   private var clients: [Entry] = []
 
   private struct Entry {
@@ -21,7 +21,7 @@ final class OutboundCaller {
   }
 
   private static let clientCountMax = 64
-  /// No call waits longer. A call's own time-out ends the dialling and the handshake.
+  /// The upper limit for any call. A call's own timeout also covers dialing and the handshake.
   private static let timeoutMax = Duration.seconds(60)
 
   init(workers: WorkerPool, loop: EventLoop) {
@@ -29,8 +29,8 @@ final class OutboundCaller {
     self.loop = loop
   }
 
-  /// Makes the calls side by side. `completion` gets their outcomes in their order, and never runs
-  /// within this call.
+  /// Sends the calls concurrently. `completion` receives the outcomes in the same order, and is
+  /// never called synchronously.
   func sendAll(_ calls: [OutboundCall], completion: @escaping ([OutboundCall.Outcome]) -> Void) {
     guard !calls.isEmpty else { return loop.submitLocally { completion([]) } }
     var outcomes = [OutboundCall.Outcome?](repeating: nil, count: calls.count)
@@ -78,7 +78,7 @@ final class OutboundCaller {
     entry.client.send(request, to: server, timeout: timeout, completion: finish)
   }
 
-  /// Returns nil if the authorities are no certificates in PEM.
+  /// Returns nil if the CA bundle does not contain PEM certificates.
   private func clients(trusting caBundle: Bytes) -> Entry? {
     if let index = clients.lastIndex(where: { $0.caBundle == caBundle }) {
       clients.append(clients.remove(at: index))
@@ -99,7 +99,7 @@ final class OutboundCaller {
 
   // MARK: - Failures
 
-  /// Words a failure as Go does, because operators search for these texts.
+  /// Formats an error as Go does, because operators search for these messages.
   static func errorMessage(_ error: HTTPClientError, host: String) -> String {
     switch error {
     case .timedOut: "context deadline exceeded"
@@ -119,7 +119,7 @@ final class OutboundCaller {
     }
   }
 
-  /// Returns Go's words for one of OpenSSL's X509_V_ERR numbers, if it is a common one.
+  /// Returns Go's message for a common OpenSSL X509_V_ERR code, or nil.
   private static func verificationMessage(_ code: Int, host: String) -> String? {
     switch code {
     case 2, 7, 18...21: "certificate signed by unknown authority"

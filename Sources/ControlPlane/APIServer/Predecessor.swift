@@ -1,29 +1,29 @@
 import Linux
 
-/// An API server on this host that makes way for a new one. The new one accepts from the same
-/// sockets before the old one lets go of them, so no connection is refused.
+/// An API server on this host that a new one is replacing. The new server accepts from the same
+/// sockets before the old one closes them, so no connection fails.
 final class Predecessor {
   private let pid: Int32
   private let process: ProcessDescriptor
 
-  /// Fails with `noProcess` where it has ended.
+  /// Throws `noProcess` if the process has exited.
   init(pid: Int32) throws(Errno) {
     self.pid = pid
     process = try ProcessDescriptor(pid: pid)
   }
 
-  /// Returns nil where it does not listen there.
+  /// Returns nil if the process does not listen on `address`.
   func socket(at address: SocketAddress) throws(Errno) -> Socket? {
     try process.listeningSocket(at: address, of: pid)
   }
 
-  /// Has it answer what it has begun, and end.
+  /// Signals the process to finish its in-flight requests and exit.
   func terminate() throws(Errno) {
     try process.signal(.terminate)
   }
 }
 
-/// A listening socket from which nothing is accepted yet.
+/// A listening socket that is not accepting connections yet.
 final class WaitingSocket {
   var socket: Socket?
   let host: SocketHost

@@ -6,14 +6,15 @@ import HTTP
 import Linux
 import Transport
 
-/// The sockets of an API server: numbers its requests, hands them on, and carries answers back.
+/// Serves the API server's sockets: assigns request IDs, passes requests to the core, and sends the
+/// responses.
 ///
-/// On the loop's thread only.
+/// Use it only on the loop's thread.
 final class RequestDispatcher {
-  /// A body of more bytes is answered with 413 (kube-apiserver's limit of a request).
+  /// Larger request bodies are rejected with 413, as in kube-apiserver.
   static let bodyBytesMax = 3 << 20
   private static let get: Bytes = "GET"
-  /// How often clients that are behind are looked after; several times within the core's patience.
+  /// The interval for checking slow clients. It is a fraction of the core's timeout.
   private static let progressCheckInterval = Duration.seconds(5)
 
   private let loop: EventLoop
@@ -23,25 +24,26 @@ final class RequestDispatcher {
   private var requests: [RequestID: Request] = [:]
   private var isProgressCheckScheduled = false
 
-  /// One request without its whole answer.
+  /// A request whose response is not complete yet.
   private struct Request {
     let stream: HTTPStreamID
     let method: String
     let info: RequestInfo?
     let arrived: Instant
-    /// The client asks for gzip, and is on another host: over loopback it would only cost time.
+    /// Whether the client accepts gzip and is on another host. Over loopback, compression only
+    /// costs time.
     let wantsGzip: Bool
     var status = StatusCode.ok
-    /// Its answer comes in parts.
+    /// Whether the response is streamed.
     var isStreaming = false
-    /// The core or the upstream has been told to hold back.
+    /// Whether the core or the upstream server has been paused.
     var isCongested = false
-    /// How far its client was at the last look.
+    /// The client's progress at the last check.
     var lastProgress: Progress?
-    /// The client's request for a watch over a WebSocket, and then that connection.
+    /// The client's WebSocket handshake for a watch, and the resulting connection.
     var handshake: WebSocketHandshake?
     var socket: WatchSocket?
-    /// Another server answers the request, and the core has these fields added to that answer.
+    /// The header fields that the core adds to a response relayed from another server.
     var addedFields: HeaderFields?
 
     var sample: RequestMetrics.Sample {
@@ -55,7 +57,7 @@ final class RequestDispatcher {
     case socket(unsentCount: Int)
   }
 
-  /// `deliver` gets what becomes of requests and their clients, in order.
+  /// `deliver` receives the events of requests and their clients, in order.
   init(
     loop: EventLoop, logger: Logger, metrics: RequestMetrics,
     deliver: @escaping (APICore.Event) -> Void
@@ -65,7 +67,7 @@ final class RequestDispatcher {
     self.deliver = deliver
     var limits = HTTPServerLimits()
     limits.bodyBytesMax = Self.bodyBytesMax
-    // Connections of clients whose host is gone end by themselves, as under kube-apiserver.
+    // Keep-alive probes close the connections of unreachable clients, as in kube-apiserver.
     limits.keepAliveInterval = .seconds(30)
     server = HTTPServer(loop: loop, delegate: self, logger: logger, limits: limits)
   }
@@ -90,7 +92,7 @@ final class RequestDispatcher {
     server?.expectsRequests(within: pause) == true
   }
 
-  /// No further connections; each ends behind its last answer.
+  /// Stops accepting connections, and closes each one after its last response.
   func drain() { server?.drain() }
 
   func close() { server?.close() }
@@ -101,16 +103,16 @@ final class RequestDispatcher {
 
   func isWatch(_ id: RequestID) -> Bool { requests[id]?.info?.verb == .watch }
 
-  // MARK: - Answers
+  // MARK: - Responses
 
-  /// From now on the core is told how far the request's answer is.
+  /// Marks the request as relayed, so that the core is notified of its response's progress.
   func handOver(_ id: RequestID, adding fields: HeaderFields) {
     requests[id]?.addedFields = fields
     // The other server does the handshake.
     requests[id]?.handshake = nil
   }
 
-  /// Tells the core that a relayed answer begins, and completes that answer's fields.
+  /// Notifies the core that a relayed response has started, and returns its complete header fields.
   private func startResponse(_ id: RequestID, _ status: StatusCode, _ fields: HeaderFields)
     -> HeaderFields
   {
@@ -174,7 +176,8 @@ final class RequestDispatcher {
     scheduleProgressCheck()
   }
 
-  /// Answers with 101 and makes the client one end of a relay; returns nil where it is gone.
+  /// Responds with 101 and connects the client to a relay. Returns nil if the client has
+  /// disconnected.
   func switchProtocols(_ id: RequestID, _ fields: HeaderFields) -> ChannelRelay? {
     let fields = startResponse(id, .switchingProtocols, fields)
     guard var request = requests.removeValue(forKey: id) else { return nil }
@@ -203,7 +206,7 @@ final class RequestDispatcher {
     }
   }
 
-  /// Who takes something, however little, has the core's whole patience again.
+  /// Resets the core's timeout for each slow client that has read any data since the last check.
   private func checkSlowClients() {
     for id in requests.filter({ $0.value.isCongested }).keys.sorted() {
       guard let request = requests[id], request.isCongested else { continue }
@@ -215,7 +218,7 @@ final class RequestDispatcher {
     }
   }
 
-  /// Ends an answer that cannot be completed, so that the client sees that it is cut short.
+  /// Aborts a response that cannot be completed, so that the client sees that it is truncated.
   func abort(_ id: RequestID) {
     guard let request = removeRequest(id) else { return }
     metrics.recordFinished(request.sample)
@@ -231,8 +234,8 @@ final class RequestDispatcher {
 }
 
 extension RequestID {
-  /// Of one server's life: connections count up, and a stream's number comes again only behind its
-  /// end.
+  /// The ID is unique within a process: connection numbers increase, and a stream number is reused
+  /// only after that stream ends.
   fileprivate init(_ stream: HTTPStreamID) {
     precondition(stream.connection <= UInt64(UInt32.max), "2^32 connections in one life")
     self.init(stream.connection << 32 | UInt64(stream.stream))
@@ -265,7 +268,7 @@ extension RequestDispatcher: HTTPServerDelegate {
     return parsed
   }
 
-  /// Every refusal is a Status, as clients print its message.
+  /// Returns every rejection as a Status object, because clients print its message.
   func rejection(_ status: StatusCode, of request: HTTPRequest?) -> HTTPRejection {
     let apiStatus =
       switch status {
@@ -303,7 +306,7 @@ extension RequestDispatcher: HTTPServerDelegate {
     deliver(.writable(id))
   }
 
-  // MARK: - No calls
+  // MARK: - gRPC (not supported)
 
   func callOpened(
     _ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer

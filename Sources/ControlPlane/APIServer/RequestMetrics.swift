@@ -5,10 +5,10 @@ import HTTP
 import Linux
 import Objects
 
-/// What an API server counts of its requests, under kube-apiserver's names
+/// The request metrics of an API server, with kube-apiserver's names
 /// (apiserver/pkg/endpoints/metrics).
 ///
-/// On the loop's thread only; the registry renders anywhere.
+/// Use it only on the loop's thread. The registry can be rendered on any thread.
 final class RequestMetrics {
   private let registry: MetricsRegistry
   private var series: [Key: Series] = [:]
@@ -19,7 +19,7 @@ final class RequestMetrics {
   /// Returns the custom resource that a request names, if it is served now.
   var customResource: (RequestInfo.ResourceRequest) -> Resource? = { _ in nil }
 
-  /// Of one request, as it is when its answer ends.
+  /// The attributes of one request at the end of its response.
   struct Sample {
     let method: String
     let info: RequestInfo?
@@ -28,18 +28,18 @@ final class RequestMetrics {
     let isStreaming: Bool
   }
 
-  /// What requests under the same labels have in common: only names that the API has, for what
-  /// clients make up must not fill the memory.
+  /// The label values of a series. Only names that the API defines are used, so that clients cannot
+  /// exhaust memory with arbitrary names.
   private struct Key: Hashable {
     let verb: RequestInfo.Verb?
-    /// It is nil for a path without a resource, and for a resource that is not served.
+    /// Nil for a non-resource path, and for a resource that is not served.
     let resource: ResourceName?
     let subresource: String
-    /// It is nil for a path without a resource.
+    /// Nil for a non-resource path.
     let scope: Scope?
   }
 
-  /// Kubernetes' objectives allow a request more time the more objects it may concern.
+  /// The scope of a request. Kubernetes' SLOs allow more time for a wider scope.
   private enum Scope: String {
     case resource, namespace, cluster
 
@@ -50,12 +50,12 @@ final class RequestMetrics {
   }
 
   private enum ResourceName: Hashable {
-    /// A resource that is built in lives as long as the process, and this is cheaper to hash.
+    /// Built-in resources exist until the process exits, and an identifier is cheaper to hash.
     case builtIn(ObjectIdentifier)
     case custom(group: String, version: String, plural: String)
   }
 
-  /// What is counted under the same labels, made when it is first needed.
+  /// The metrics for one set of labels, created on first use.
   private final class Series {
     let verb: String
     let group: String
@@ -78,7 +78,8 @@ final class RequestMetrics {
     }
   }
 
-  /// kube-apiserver's, with finer ones below its lowest, which would hold nearly all of ours.
+  /// kube-apiserver's buckets, plus finer ones below its lowest, which would contain nearly all
+  /// requests.
   private static let bounds =
     [0.0005, 0.001, 0.0025]
     + [
@@ -86,7 +87,7 @@ final class RequestMetrics {
       45, 60,
     ]
 
-  /// The objectives are 1, 5 and 30 seconds, so rules ask for these very buckets.
+  /// The SLOs are 1, 5 and 30 seconds, so Prometheus rules query exactly these buckets.
   private static let indicatorBounds = [0.001, 0.005, 0.025, 0.1, 0.4, 1, 5, 30]
 
   init(_ registry: MetricsRegistry) {
@@ -104,14 +105,14 @@ final class RequestMetrics {
 
   func recordArrival(_ method: String) { adjustInFlight(method, 1) }
 
-  /// From now on it is one of those that last.
+  /// Counts the request as long-running from now on.
   func recordStreaming(_ sample: Sample) {
     adjustInFlight(sample.method, -1)
     longRunningCount += 1
     longRunning.set(longRunningCount)
   }
 
-  /// The answer is whole, or the client is gone.
+  /// Records a request whose response is complete or whose client has disconnected.
   func recordFinished(_ sample: Sample) {
     if sample.isStreaming {
       longRunningCount -= 1
@@ -121,7 +122,7 @@ final class RequestMetrics {
     }
     let series = series(sample)
     counter(series, sample.status.rawValue).increment()
-    // What lasts as long as the client likes would say nothing.
+    // The duration of a stream depends on the client, so it is not recorded.
     guard !sample.isStreaming else { return }
     let elapsed = Machine.now() - sample.arrived
     duration(series).observe(elapsed)

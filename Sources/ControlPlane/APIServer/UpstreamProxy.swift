@@ -6,11 +6,11 @@ import HTTP
 import Linux
 import Transport
 
-/// Requests that an agent, a pod or an extension's server answers: opens a connection to that
-/// server for each, and lets its bytes flow to the client, no faster than the client takes them.
-/// Where the server switches protocols, the two connections are joined and leave this type.
+/// Proxies requests to node agents, pods and extension API servers. It opens one connection for
+/// each request and streams the response no faster than the client reads it. After a protocol
+/// upgrade, the two connections are joined and no longer tracked here.
 ///
-/// On the loop's thread only.
+/// Use it only on the loop's thread.
 final class UpstreamProxy {
   private let dispatcher: RequestDispatcher
   private let agentTLS: TLSContext?
@@ -24,16 +24,16 @@ final class UpstreamProxy {
     let stream: HTTPConnection
     var relayedResponse: any RelayedResponse
     let wantsUpgrade: Bool
-    /// This is nil for other servers, whose failures are not the cluster's and are not logged.
+    /// Nil for other servers, whose failures are not cluster failures and are not logged.
     let agent: AgentRequest?
-    /// The client has been sent a head.
+    /// Whether the response head has been sent to the client.
     var hasHead = false
   }
 
   private enum Timeouts {
-    /// A follower's head comes at once; an agent that is only slow has this long.
+    /// The head of a followed log is sent immediately, so this only has to cover a slow agent.
     static let agentHead = Duration.seconds(30)
-    /// A pod may hold a request until it has something to tell.
+    /// A pod may hold a request open until it has data (long polling).
     static let podHead = Duration.seconds(3_600)
   }
 
@@ -70,7 +70,7 @@ final class UpstreamProxy {
       agent: request)
   }
 
-  /// Asks a pod on behalf of a client, who hears of it from here only.
+  /// Forwards a client's request to a pod, and relays the response or the failure.
   func open(_ id: RequestID, _ request: ProxyRequest) {
     let pod = request.destination
     guard let address = Self.address(pod.address, pod.port) else {
@@ -92,7 +92,8 @@ final class UpstreamProxy {
       wantsUpgrade: !request.fields.upgrades.isEmpty, agent: nil)
   }
 
-  /// Asks the server of an extension API on behalf of a client, who hears of it from here only.
+  /// Forwards a client's request to an extension API server, and relays the response or the
+  /// failure.
   func open(_ id: RequestID, _ extensionCall: ExtensionCall, through proxy: FrontProxy) {
     do throws(FrontProxy.SetupError) {
       streams[id] = ProxiedRequest(
@@ -104,8 +105,9 @@ final class UpstreamProxy {
     }
   }
 
-  /// No authority of the cluster vouches for a pod's certificate. As under Kubernetes, this hop is
-  /// trusted no more than plain HTTP is: it shows no certificate, and carries no credentials.
+  /// Returns the TLS context for pods, whose certificates no cluster CA signs. As in Kubernetes,
+  /// this hop is trusted no more than plain HTTP: it presents no certificate and carries no
+  /// credentials.
   private func tlsForPods() throws(CryptoError) -> TLSContext {
     if let podTLS { return podTLS }
     let context = try TLSContext(
@@ -125,7 +127,7 @@ final class UpstreamProxy {
     dispatcher.respond(id, APIStatus.internalError(reason).response)
   }
 
-  /// True where the event was about one of these.
+  /// Returns true if the event concerned a proxied request.
   func handle(_ event: APICore.Event) -> Bool {
     switch event {
     case .closed(let id):
@@ -146,7 +148,7 @@ final class UpstreamProxy {
     }
   }
 
-  /// Ends them all: what a client follows it can ask another API server for.
+  /// Ends all proxied requests. Clients can reconnect to another API server.
   func stop() {
     for id in streams.keys.sorted() {
       guard let proxied = streams.removeValue(forKey: id) else { continue }
@@ -160,7 +162,7 @@ final class UpstreamProxy {
     }
   }
 
-  // MARK: - Answers
+  // MARK: - Responses
 
   private func received(_ event: HTTPStreamEvent, for id: RequestID) {
     switch event {
@@ -200,7 +202,7 @@ final class UpstreamProxy {
 
   private func failed(_ reason: String, _ proxied: ProxiedRequest, _ id: RequestID) {
     if let agent = proxied.agent {
-      // The query may hold a command, and that a password.
+      // The query may contain a command with a password.
       let path = String(agent.target.prefix { $0 != "?" })
       logger.warn(
         "request to the node agent failed", ["node": agent.node, "target": path, "reason": reason])
@@ -212,7 +214,7 @@ final class UpstreamProxy {
     }
   }
 
-  /// In Go's words, which those who operate clusters know.
+  /// Formats an error as Go does, because operators know these messages.
   private static func errorMessage(_ error: HTTPClientError) -> String {
     switch error {
     case .unreachable(.closed(let address, let reason)):

@@ -3,8 +3,7 @@ import Base
 import HTTP
 import Transport
 
-/// The connection of a watch whose client has asked for a WebSocket. Use it only on the loop's
-/// thread.
+/// The connection of a watch whose client requested a WebSocket. Use it only on the loop's thread.
 final class WatchSocket: ChannelDelegate {
   private var events: WebSocketWatch
   private var reader = WebSocketReader(messageBytesMax: 1 << 16)

@@ -1,13 +1,13 @@
 import Base
 
-/// An errand is a question that the core asks the shell for itself, and for no one request.
+/// A request that the core sends to the shell for its own purposes, not on behalf of a client.
 enum InternalRequest: Sendable {
   case issuerKeys
   case extensionCheck(ExtensionCheck)
 }
 
 extension APICore {
-  /// Returns an id that no client's request has, since those count up from the other end.
+  /// Returns an ID that no client request has: these IDs count down from the maximum.
   mutating func nextInternalID() -> RequestID {
     internalIDCount += 1
     return RequestID(.max - internalIDCount)
@@ -19,7 +19,7 @@ extension APICore {
     emit(.callShell(id, request))
   }
 
-  /// Begins the errands that are due.
+  /// Starts the internal requests that are due.
   mutating func startInternalRequests() {
     guard !isStopping else { return }
     checkExtensions()
@@ -48,7 +48,7 @@ extension APICore {
 }
 
 extension ShellResponse {
-  /// These are the outcomes of the calls that an errand has asked for.
+  /// The outcomes of the calls of an internal request.
   var outcomes: [OutboundCall.Outcome] {
     switch self {
     case .called(let outcomes): outcomes

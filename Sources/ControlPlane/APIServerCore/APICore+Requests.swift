@@ -6,10 +6,10 @@ import Objects
 import ReconcilerKit
 import ReconcilerRuntimeCore
 
-/// The way of a request: who asks, may they, what is done about it.
+/// Request processing: authentication, authorization and handling.
 extension APICore {
-  /// Txns of one request that may be refused because something else changed meanwhile. Each refusal
-  /// means that somebody else's write was taken, so that the store as a whole goes on.
+  /// The maximum number of Txn conflicts for one request. Each conflict means that another write
+  /// succeeded, so the store as a whole makes progress.
   private static let conflictsMax = 100
 
   mutating func startRequest(_ id: RequestID, _ request: APIRequest) {
@@ -36,7 +36,7 @@ extension APICore {
     finish(id, response, warnings)
   }
 
-  /// The request is in no table any more.
+  /// Sends the response for a request that has already been removed from all tables.
   private mutating func finish(_ id: RequestID, _ response: APIResponse, _ warnings: [String]) {
     guard !warnings.isEmpty else { return emit(.respond(id, response)) }
     var response = response
@@ -44,14 +44,14 @@ extension APICore {
     emit(.respond(id, response))
   }
 
-  /// Asks the handlers what is to be done now, and does it.
+  /// Runs the handlers for the request and performs the action that they return.
   mutating func advance(_ id: RequestID) {
-    // Taken out, for a copy would cost as much as many a handler.
+    // Removing the exchange avoids a copy, which would cost as much as many handlers do.
     guard let exchange = exchanges.removeValue(forKey: id) else { return }
     advance(exchange)
   }
 
-  /// The exchange has been taken out of the table.
+  /// The caller must have removed the exchange from `exchanges`.
   private mutating func advance(_ removed: consuming Exchange) {
     var exchange = removed
     let id = exchange.id
@@ -64,7 +64,7 @@ extension APICore {
       }
       verdict = decided
     } catch {
-      // What a view refuses that is older than the request may be right in the store.
+      // A request rejected by a stale cache may be valid against the store.
       if exchange.isFresh || RequestHandling.isFinal(error) {
         return finish(id, error.response, exchange.warnings)
       }
@@ -119,7 +119,7 @@ extension APICore {
       plan.warnings = exchanges[id]?.warnings ?? []
       removeRequest(id)
       emit(hub.open(id, plan, in: cache, now: now))
-      // A server that stops has told its watches so already.
+      // A server that is shutting down has already stopped its other watches.
       if isStopping { emit(hub.stop()) }
     case .list(var stream):
       stream.warnings = exchanges[id]?.warnings ?? []
@@ -148,7 +148,7 @@ extension APICore {
     cache.requestRevision(revision)
   }
 
-  /// The shell has answered what was asked for a request.
+  /// Handles the shell's response to a call made for a request.
   mutating func handleResponse(_ id: RequestID, _ result: ShellResponse) {
     if let internalRequest = internalRequests.removeValue(forKey: id) {
       return handleResponse(internalRequest, result)
@@ -166,10 +166,11 @@ extension APICore {
 
   // MARK: - Freshness
 
-  /// Any linearizable read tells the store's revision, and that it answers; this key is nobody's.
+  /// A linearizable read that returns the store's revision and shows that it is available. The key
+  /// is unused.
   static let probe = RangeRequest(key: "/registry/health", limit: 1)
 
-  /// One linearizable read serves every request that came before it: at most one is under way.
+  /// Starts one linearizable read for all requests that are waiting. At most one is in flight.
   private mutating func requestStoreRevision() {
     guard !isFreshnessReadInFlight, !awaitingFreshness.isEmpty else { return }
     isFreshnessReadInFlight = true
@@ -185,7 +186,7 @@ extension APICore {
     case .rejected(let status):
       for id in ids where isOpen(id) { respond(id, Self.status(of: status).response) }
     case .unknown:
-      // A read may be asked again; the request's own time-out ends it.
+      // Retrying a read is safe. The request's own timeout limits the retries.
       awaitingFreshness += ids.filter(isOpen)
     case .txn, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
       preconditionFailure("a range is answered by a range")
@@ -212,7 +213,7 @@ extension APICore {
     }
   }
 
-  /// Those whom the changes of this step did not help go on without them.
+  /// Resumes the requests that waited only for this step's changes and are still waiting.
   mutating func resumeBriefWaiters() {
     guard !briefWaiters.isEmpty else { return }
     let ids = briefWaiters
@@ -246,7 +247,8 @@ extension APICore {
 
   // MARK: - Commits
 
-  /// Returns false where the request has to wait. It is asked again when its turn has come.
+  /// Queues the request behind other writers of the same key. Returns false if it must wait; it is
+  /// resumed when it reaches the front.
   private mutating func acquireWriteSlot(_ id: RequestID, _ commit: PendingCommit) -> Bool {
     var contended = commit.contendedKey
     // Repeated conflicts show that many requests write the same object.
@@ -344,7 +346,7 @@ extension APICore {
     for (id, commit) in commits where exchanges[id] != nil { send(commit, id) }
   }
 
-  /// What the store certainly has not done, and why, for a client.
+  /// Converts a definite rejection by the store to a status for the client.
   private static func status(of status: EtcdStatus) -> APIStatus {
     if status == .requestTooLarge || status.text.hasPrefix("grpc: received message larger") {
       return APIStatus(

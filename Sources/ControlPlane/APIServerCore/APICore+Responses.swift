@@ -1,10 +1,11 @@
 import Base
 import HTTP
 
-/// Every answer passes here on its way out, whichever part of the core has made it. So no request
-/// keeps its seat or misses the audit log.
+/// Every outgoing response passes through this extension, so that each request releases its flow
+/// control seat and is audited.
 extension APICore {
-  /// Returns the effect with the fields that flow control and the audit log add to an answer.
+  /// Returns the effect with the header fields that flow control and the audit log add to a
+  /// response.
   mutating func finalizeResponse(_ effect: consuming Effect) -> Effect {
     switch consume effect {
     case .respond(let id, var response):
@@ -31,17 +32,18 @@ extension APICore {
     audit?.recordEnd(id, at: now.wall)
   }
 
-  /// The shell is about to answer the request from another server.
+  /// Hands the request over to the shell, which relays the response from another server.
   ///
-  /// A browser may get that answer on the page's origin, anonymously or by the page's session. It
-  /// is then given an origin of its own, where its scripts cannot read the session's key.
+  /// A browser may receive that response on the dashboard's origin, anonymously or with a dashboard
+  /// session. Such a response is sandboxed in its own origin, so that its scripts cannot read the
+  /// session key.
   mutating func handOver(_ id: RequestID) {
     let sandbox: HeaderFields = ["content-security-policy": "sandbox allow-scripts allow-forms"]
     let isConfined = exchanges[id].map { $0.requester == .anonymous || $0.request.hasPageKey }
     handOver(id, adding: isConfined == true ? sandbox : HeaderFields())
   }
 
-  /// The shell is about to answer the request, and is to add these fields to its answer.
+  /// Hands the request over to the shell, which adds `fields` to the response.
   mutating func handOver(_ id: RequestID, adding fields: HeaderFields) {
     removeRequest(id)
     var fields = fields
@@ -56,7 +58,7 @@ extension APICore {
     }
   }
 
-  /// The shell has turned a request away before it was whole.
+  /// Audits a request that the shell rejected before it was fully received.
   mutating func auditRejected(_ request: APIRequest, _ response: APIResponse) {
     let id = nextInternalID()
     audit?.recordArrival(id, request, at: now.wall)

@@ -4,29 +4,29 @@ public import HTTP
 import Objects
 import ReconcilerRuntimeCore
 
-/// One API server minus its sockets: a value that takes requests and the store's events, and
-/// answers with effects.
+/// An API server without I/O: a value that receives requests and store events, and returns effects.
 ///
-///     request --> who asks --> a seat --> may they --> handler --verdict--> respond | commit | ...
-///                                           ^ asked again when what it waited for has come
-///     store --> one informer of /registry/ --> view --> handlers, watches
+///     request --> authenticate --> flow control --> authorize --> handler --> respond | commit | ...
+///                                                                    ^ runs again after each wait
+///     store --> one informer for /registry/ --> view --> handlers, watches
 ///
-/// Stateless over the store: any number run beside each other. `APIServer` runs it on real
-/// connections.
+/// All persistent state is in the store, so any number of API servers can run side by side.
+/// `APIServer` runs the core on real connections.
 public struct APICore: Core, Sendable {
   public struct Configuration: Sendable {
-    /// Seeds names and uids of what is created.
+    /// The seed for generated names and UIDs.
     public var entropy: UInt64
-    /// From a request's arrival to its answer; watches and forwarded requests have their own times.
+    /// The time limit from a request's arrival to its response. Watches and forwarded requests have
+    /// their own limits.
     public var requestTimeout = Duration.seconds(60)
-    /// How long a client of a watch or a long list may take nothing while more is held for it.
+    /// How long the client of a watch or a streamed list may read nothing while data is pending.
     public var stallTimeout = Duration.seconds(30)
-    /// The priority levels share this many seats, see `FlowControl`. It is at least 1.
+    /// The number of seats that the priority levels share, at least 1. See `FlowControl`.
     public var seats = 600
     /// Without a policy, nothing is logged.
     public var auditPolicy: AuditPolicy?
     public var settings: APISettings
-    /// What is kept of past changes for watches.
+    /// The limits of the change history that is retained for watches.
     var cacheLimits = WatchCache.Limits()
 
     public init(entropy: UInt64, settings: APISettings = APISettings()) {
@@ -36,60 +36,60 @@ public struct APICore: Core, Sendable {
   }
 
   public enum Event: CoreEvent, Sendable {
-    /// First and once.
+    /// The first event. It is sent only once.
     case start
-    /// Behind a reference, as it is handed on some times.
+    /// Indirect, because the event is copied several times.
     indirect case request(RequestID, APIRequest)
-    /// The client is gone, or its stream was reset: nothing can be sent on it any more.
+    /// The client has disconnected or reset the stream, so nothing more can be sent.
     case closed(RequestID)
-    /// The unsent output of a request passed its high mark: nothing is to be sent before
+    /// The request's unsent output has passed the high-water mark. Nothing may be sent until
     /// `writable`.
     case congested(RequestID)
     case writable(RequestID)
     case store(StoreEvent)
     case shellResponded(RequestID, ShellResponse)
-    /// The shell tells how far it is with the answer to a request that was handed over to it.
+    /// The shell's progress with the response to a request that was handed over.
     case relayed(RequestID, RelayProgress)
-    /// The shell has answered a request that it would not read to its end.
+    /// The shell has rejected a request without reading all of it.
     indirect case rejected(APIRequest, APIResponse)
-    /// The answer to `decodeObjects`.
+    /// The result of `decodeObjects`.
     case objectsDecoded(PageObjects)
     case tick
-    /// No further requests come; watches end, so that clients go to another API server.
+    /// No more requests will arrive. Watches end, so that clients move to another API server.
     case stop
   }
 
   public enum Effect: Sendable {
     case store(StoreEffect)
-    /// A whole answer: the request's end.
+    /// A complete response, which ends the request.
     case respond(RequestID, APIResponse)
-    /// An answer in parts: a head, bodies, the last of them marked.
+    /// A streamed response: a head, then body chunks, the last of which is marked.
     case head(RequestID, StatusCode, HeaderFields)
     case body(RequestID, Bytes, isLast: Bool)
-    /// The answer is not completed: its stream is reset, so that the client sees that.
+    /// Resets the stream, so that the client sees that the response is incomplete.
     case abort(RequestID)
-    /// Answered exactly once by `answered`, unless the request is closed before.
+    /// The shell responds exactly once with `answered`, unless the request is closed first.
     case callShell(RequestID, ShellRequest)
-    /// The next effect gives the request to the shell, which adds these fields to its answer.
+    /// The next effect hands the request to the shell, which adds these fields to its response.
     case handOver(RequestID, HeaderFields)
-    /// The request is the shell's from now on.
+    /// The shell forwards the request to a node agent.
     case forward(RequestID, AgentRequest)
-    /// The request is the shell's from now on, and a pod answers it.
+    /// The shell proxies the request to a pod.
     case proxy(RequestID, ProxyRequest)
-    /// The request is the shell's from now on, and the server of an extension API answers it.
+    /// The shell proxies the request to an extension API server.
     case delegate(RequestID, ExtensionCall)
-    /// The request is the shell's from now on, and the page answers it.
+    /// The shell passes the request to the dashboard.
     indirect case page(RequestID, DashboardRequest)
     /// The shell responds to the request from the cluster history.
     indirect case history(RequestID, HistoryRequest)
-    /// `objects()` is to be called on another thread, and answered by `objectsDecoded`.
+    /// The shell calls `objects()` on another thread, and responds with `objectsDecoded`.
     case decodeObjects(ListedPage)
-    /// A `tick` is wanted, at this time at the latest; each step asks anew.
+    /// Requests a `tick` no later than this time. Each step repeats the request.
     case wake(at: Instant)
     case log(LogMessage)
     /// The events are appended to the audit log, in this order.
     case audit([AuditEvent])
-    /// After `stop`: every request has had its answer.
+    /// Follows `stop` once every request has a response.
     case stopped
   }
 
@@ -98,7 +98,7 @@ public struct APICore: Core, Sendable {
     case ended
   }
 
-  /// What one answer of the store is for.
+  /// The purpose of a pending store call.
   enum CallPurpose: Sendable {
     case list
     case freshness([RequestID])
@@ -126,36 +126,36 @@ public struct APICore: Core, Sendable {
   var extensions = ExtensionAPIs()
   var audit: AuditTrail?
   var flows: FlowControl
-  /// These requests got no seat in this step, and are still to be told so.
+  /// The requests that flow control rejected in this step and that still need a response.
   var rejectedByFlowControl = Deque<RequestID>()
   var sharing = TimeSharing()
-  /// This request has just been given a slice of the server's time.
+  /// The request that has just been given a time slice.
   var sliceHolder: RequestID?
   var internalRequests: [RequestID: InternalRequest] = [:]
   var internalIDCount: UInt64 = 0
   var hub = APIWatchHub()
-  /// Long lists on their way.
+  /// The large lists that are being streamed.
   var lists = ListStreams()
   private var stalled = StalledResponses()
   var exchanges: [RequestID: Exchange] = [:]
   /// Requests that wait until the view has reached a revision.
   var waiting: [RequestID: Int64] = [:]
-  /// Of those, the ones that wait no longer than until a time.
+  /// The deadlines of the requests in `waiting` that wait only for a limited time.
   var waitDeadlines: [RequestID: Instant] = [:]
-  /// When requests have taken too long, in the order of their arrival; some are answered already.
+  /// The request deadlines, in order of arrival. Some of the requests have already finished.
   private var deadlines = Deque<Deadline>()
-  /// Requests for which the next linearizable read is made, while one is under way.
+  /// The requests that wait for the next linearizable read while one is in flight.
   var awaitingFreshness: [RequestID] = []
   var isFreshnessReadInFlight = false
-  /// Requests that know the store's revision in this step, and whose view lies behind it.
+  /// The requests that learned the store's revision in this step and whose view is behind it.
   var briefWaiters: [RequestID] = []
-  /// Watches that go on from a revision whose changes are still read.
+  /// The watches that resume from a revision whose changes are still being loaded.
   var awaitingBackfill: [RequestID] = []
-  /// When the past is read although nobody waits for it; nil once it is being read.
+  /// When to load the past changes even if no watch needs them. Nil once loading has started.
   private var backfillDue: Instant?
-  /// The first requests after a start go first.
+  /// Gives priority to the first requests after startup.
   private static let backfillDelay = Duration.seconds(1)
-  /// Commits with an event that wait for a lease, in the order of their arrival.
+  /// The commits that write an Event and wait for a lease, in order of arrival.
   var awaitingEventLease: [(RequestID, PendingCommit)] = []
   var eventLease = EventLease()
   /// Queues of requests that contend for a key. The first in each commits; the others wait until
@@ -164,7 +164,7 @@ public struct APICore: Core, Sendable {
   var pipeline = WritePipeline()
   var purposes: [StoreCallID: CallPurpose] = [:]
   var random: PRNG
-  /// The moment of the step under way.
+  /// The time of the current step.
   var now = Moment(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
   var isStopping = false
   private var nextNumber: UInt64 = 0
@@ -180,19 +180,19 @@ public struct APICore: Core, Sendable {
     flows = FlowControl(seats: configuration.seats, waitMax: configuration.requestTimeout / 4)
   }
 
-  /// Requests without an answer yet, watches among them.
+  /// The number of unfinished requests, including watches.
   public var requestCount: Int { exchanges.count + hub.count + lists.count }
 
-  /// Everything up to it is in the view; 0 before it is filled.
+  /// The revision of the view, or 0 before the initial list.
   public var revision: Int64 { cache.revision }
 
   /// The number of keys under `/registry/` that cannot be decoded.
   public var unreadableKeyCount: Int { cache.unreadable.count }
 
-  /// Watches that are open.
+  /// The number of open watches.
   public var watchCount: Int { hub.count }
 
-  /// The view is filled: requests can be answered.
+  /// Whether the view is populated, so that requests can be served.
   public var isReady: Bool { cache.isReady }
 
   public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
@@ -235,7 +235,7 @@ public struct APICore: Core, Sendable {
       if watch == cache.backfillWatch {
         handleBackfillDelivery(delivery)
       } else if watch == cache.watch {
-        // Another one was cancelled, and its last deliveries are of no use.
+        // Late deliveries from any other, cancelled watch are ignored.
         perform(cache.handle(delivery, now: now.instant, random: &random))
       }
     case .relayed(let id, let progress): auditRelayProgress(id, progress)
@@ -262,10 +262,10 @@ public struct APICore: Core, Sendable {
     startRequest(id, request)
   }
 
-  /// The request has no answer yet. By the key alone: the exchange itself is not copied.
+  /// Whether the request has no response yet. Checks only the key, to avoid copying the exchange.
   func isOpen(_ id: RequestID) -> Bool { exchanges.keys.contains(id) }
 
-  /// What is kept of an answer in parts is dropped.
+  /// Discards the state of a streamed response.
   private mutating func close(_ id: RequestID) {
     stalled.end(id)
     hub.close(id)
@@ -294,7 +294,7 @@ public struct APICore: Core, Sendable {
 
   // MARK: - Time
 
-  /// Ends what took too long, repeats what was refused, and asks to be woken for the rest.
+  /// Ends requests that have timed out, retries failed calls, and schedules the next wake-up.
   private mutating func sweep() {
     if let backfillDue, backfillDue <= now.instant || !awaitingBackfill.isEmpty { startBackfill() }
     expireRequests()
@@ -350,7 +350,7 @@ public struct APICore: Core, Sendable {
     }
   }
 
-  /// Its client goes on from where it is, once it reads again.
+  /// Aborts stalled streams. Their clients can resume from where they stopped.
   private mutating func abortStalled() {
     for id in stalled.removeExpired(now.instant) where hub.contains(id) || lists.contains(id) {
       close(id)
@@ -373,7 +373,7 @@ public struct APICore: Core, Sendable {
     }
   }
 
-  /// Does what the cache needs, and tells others what it has come to.
+  /// Performs the cache's next action, and propagates its changes.
   private mutating func perform(_ next: WatchCache.Action?) {
     switch next {
     case .list(let request, let page):
@@ -387,11 +387,11 @@ public struct APICore: Core, Sendable {
     }
   }
 
-  /// The view was listed as a whole: from now on the store tells what changes.
+  /// Starts watching the store after a complete list.
   private mutating func startWatch(_ update: WatchCache.Update) {
     let watch = watchID()
     emit(.store(.watch(watch, cache.startWatch(watch))))
-    // First: a watch that goes on now may need it.
+    // This comes first, because a watch that resumes now may need the past changes.
     scheduleBackfill()
     handleViewUpdate(update)
   }
@@ -419,7 +419,7 @@ public struct APICore: Core, Sendable {
     resumeAfterBackfill()
   }
 
-  /// Watches that waited for the past are told it, or that it is gone.
+  /// Resumes the watches that waited for past changes, which are now loaded or compacted.
   private mutating func resumeAfterBackfill() {
     guard !cache.isBackfilling else { return }
     let ids = awaitingBackfill
@@ -427,7 +427,7 @@ public struct APICore: Core, Sendable {
     for id in ids where isOpen(id) { advance(id) }
   }
 
-  /// The view has reached another revision: watches and waiting requests go on.
+  /// Resumes watches and waiting requests after the view has reached a new revision.
   private mutating func handleViewUpdate(_ update: WatchCache.Update) {
     for entry in cache.drainNewlyUnreadable() {
       let fields = [["key", entry.key.text], ["reason", entry.reason]]
@@ -448,8 +448,8 @@ public struct APICore: Core, Sendable {
 }
 
 extension APICore.Event {
-  /// The loop has looked at its sockets before such an event. Others may follow at once from an
-  /// effect, and one slice after the other would then be sent within one turn.
+  /// Whether the loop has polled its sockets before this event. Other events can follow directly
+  /// from an effect, so several slices would otherwise be sent in one loop iteration.
   fileprivate var startsIteration: Bool {
     switch self {
     case .tick, .request, .store: true

@@ -4,58 +4,59 @@ public import HTTP
 public import Objects
 public import ReconcilerKit
 
-/// One request from its arrival to its answer, and what has been learned for it meanwhile.
+/// The state of one request, from its arrival to its response.
 ///
-/// Handlers are level-triggered like reconcilers: each is asked again with the same exchange when
-/// what it waited for has come, and decides anew from the view.
+/// Handlers are level-triggered, like reconcilers: after each wait, the handler runs again with the
+/// same exchange and decides from the current view.
 public struct Exchange: Sendable {
-  /// What does not change, behind one reference: an exchange is moved about often.
+  /// The immutable fields, behind one reference because an exchange is moved often.
   private var origin: Origin
-  /// Nil until it is known who asks.
+  /// Nil until the request is authenticated.
   public var user: UserInfo?
-  /// This is who was authenticated. It differs from `user` if that one is impersonated.
+  /// The authenticated user. It differs from `user` during impersonation.
   @IndirectOptional var requester: UserInfo?
-  /// Flow control has been asked for a seat.
+  /// Whether flow control has classified the request.
   var isClassified = false
-  /// RBAC lets the user do it.
+  /// Whether the request is authorized.
   public var isAuthorized = false
-  /// The view holds every write that was acknowledged, by any API server, before the request came.
-  /// Nothing is refused and nothing is listed before.
+  /// Whether the view contains every write that any API server acknowledged before the request
+  /// arrived. Rejections and lists wait for this.
   public var isFresh = false
-  /// The store's revision at some time since the request came: every write that was acknowledged
-  /// before, by any API server, is of it or an older one. Nil until a linearizable read has told.
+  /// The store's revision at some time after the request arrived, so it covers every write
+  /// acknowledged before. Nil until a linearizable read has returned.
   public var storeRevision: Int64?
-  /// With `.refresh`: asked again once `storeRevision` is known, and the view is waited for to the
-  /// end of that step only.
+  /// With `.refresh`, runs the handler again once `storeRevision` is known, and waits for the view
+  /// only until the end of that step.
   var waitsBriefly = false
-  /// Txns of this request that the store refused, because what they compare had changed.
+  /// The number of this request's Txns that failed because a compared key had changed.
   public var conflictCount = 0
-  /// What the store or the shell answered last, for the handler that asked.
+  /// The last result from the store or the shell, for the handler that requested it.
   @IndirectOptional public var lastResult: CallResult?
-  /// Texts of `Warning` header fields (RFC 7234 §5.5, code 299) of the answer, whatever it is.
+  /// The values of the response's `Warning` headers (RFC 7234 §5.5, code 299), whatever its status.
   public var warnings: [String] = []
-  /// Admission notes these for the audit log, by their keys.
+  /// The annotations that admission adds to the audit log.
   var auditAnnotations: [String: String] = [:]
-  /// Webhooks have been asked so far. It is nil in a cluster without webhooks and policies.
+  /// The state of the webhook calls. Nil in a cluster without webhooks and policies.
   @IndirectOptional var admission: AdmissionProgress?
-  /// What the shell was asked last; `answer` may be to it.
+  /// The last request to the shell. `answer` may hold its response.
   var pendingShellRequest: ShellRequest?
-  /// Asks how the store is: that it refuses, or does not answer, is an answer too.
+  /// Whether the request is a store health check, for which a store error or timeout is a result.
   var probesStore = false
-  /// Where a deletion of a collection stands.
+  /// The progress of a collection deletion.
   @IndirectOptional var deletion: CollectionDeletion?
-  /// Where a request of many steps stands; its handler's own.
+  /// The progress of a multi-step request, as defined by its handler.
   public var progress = 0
-  /// What a list has read so far.
+  /// The progress of a list.
   var list: ListProgress?
-  /// A list from the view has come this far among its candidates.
+  /// The progress of a list from the view through its candidate objects.
   @IndirectOptional var selection: ListSelection?
-  /// How one object is to be shown; kept, as the handler that reads it is asked twice.
+  /// The response format for a single object. It is cached because the handler runs twice.
   var representation: Representation?
 
-  /// It is set for a custom resource, which may change while the request waits.
+  /// The request info with its custom resource resolved. The resource may change while the request
+  /// waits.
   var resolved: RequestInfo?
-  /// It holds what the request keeps about custom resources and their definitions.
+  /// The state of a request for a custom resource or a CRD.
   @IndirectOptional var custom: CustomProgress?
 
   private final class Origin: Sendable {
@@ -76,7 +77,7 @@ public struct Exchange: Sendable {
     origin = Origin(id, request, info, arrived)
   }
 
-  /// Goes on with the request as a mutating webhook has changed it.
+  /// Replaces the request with the version that a mutating webhook has changed.
   mutating func replaceRequest(by request: APIRequest) {
     origin = Origin(id, request, request.info ?? info, arrived)
   }
@@ -88,12 +89,12 @@ public struct Exchange: Sendable {
 
   public enum CallResult: Hashable, Sendable {
     case range(RangeResponse)
-    /// The revision that was to be read is gone.
+    /// The requested revision has been compacted.
     case compacted
     case shell(ShellResponse)
-    /// Why the store has not told what it was asked; only for who probes it.
+    /// The reason why a store read failed. Only health checks receive it.
     case storeFailed(String)
-    /// The revision of the Txn that was committed last.
+    /// The revision of the last committed Txn.
     case committed(Int64)
   }
 }
@@ -108,7 +109,8 @@ extension Exchange {
     return Bytes(joining: [product, Bytes(" (impersonated by \(name))")])
   }
 
-  /// What the shell answered; nil where it was last asked something else, or has not answered.
+  /// Returns the shell's response to `shellRequest`, or nil if there is none or it is for another
+  /// request.
   func shellResponse(to shellRequest: ShellRequest) -> ShellResponse? {
     guard pendingShellRequest == shellRequest, case .shell(let shellResponse)? = lastResult else {
       return nil
@@ -117,37 +119,38 @@ extension Exchange {
   }
 }
 
-/// What a handler wants done with an exchange.
+/// The action that a handler requests for an exchange.
 public indirect enum HandlerAction: Sendable {
   case respond(APIResponse)
-  /// Asked again once `isFresh`.
+  /// Runs the handler again once `isFresh` is true.
   case refresh
-  /// Asked again once the view has reached the revision; a request that comes too early for it is
-  /// answered with a timeout.
+  /// Runs the handler again once the view has reached the revision. If the request times out first,
+  /// it gets a timeout error.
   case wait(revision: Int64)
-  /// Asked again once the view has reached the revision, which the store may never have, or at the
-  /// time.
+  /// Runs the handler again at `until`, or earlier if the view reaches the revision, which may
+  /// never exist.
   case waitUntil(revision: Int64, until: Instant)
   case commit(PendingCommit)
-  /// Asked again with the answer: what the view does not hold, such as an old revision.
+  /// Reads data that the view lacks, such as an old revision, and runs the handler again with the
+  /// result.
   case read(RangeRequest)
-  /// Asked again with the shell's answer.
+  /// Calls the shell, and runs the handler again with its response.
   case callShell(ShellRequest)
-  /// The handler is asked again once the OIDC issuer has been asked for its keys.
+  /// Runs the handler again after the next fetch of the OIDC issuer's keys.
   case awaitKeys
-  /// The handler is asked again with this selection, after others have had their slices of time.
+  /// Runs the handler again with this selection, after other requests have had their time slices.
   case select(ListSelection)
-  /// Answered with a list, in slices where it is long.
+  /// Responds with a list, streamed in slices if it is large.
   case list(ListStream)
   /// The exchange becomes a watch.
   case watch(WatchPlan)
-  /// The exchange is the shell's from now on: bytes flow between an agent and the client.
+  /// Hands the request to the shell, which relays bytes between a node agent and the client.
   case forward(AgentRequest)
-  /// The exchange is the shell's from now on: a pod answers it.
+  /// Hands the request to the shell, which proxies it to a pod.
   case proxy(ProxyRequest)
-  /// The exchange is the shell's from now on: the server of an extension API answers it.
+  /// Hands the request to the shell, which proxies it to an extension API server.
   case delegate(ExtensionCall)
-  /// The exchange is the shell's from now on: the page answers it.
+  /// Hands the request to the shell, which passes it to the dashboard.
   case page(DashboardRequest)
   /// The shell responds from the cluster history.
   case history(HistoryRequest)
@@ -158,13 +161,14 @@ public struct PendingCommit: Sendable {
   public var transaction: ObjectTransaction
   public var then: Continuation
   /// A key that bursts of such requests all write. They commit one at a time, because otherwise
-  /// each success would make all the others retry.
+  /// each success would force all the others to retry.
   var contendedKey: StoreKey?
 
   public enum Continuation: Sendable {
-    /// With the Txn's revision, which is the resourceVersion of what it wrote.
+    /// Builds the response from the Txn's revision, which is the resourceVersion of the written
+    /// objects.
     case respond(@Sendable (Int64) -> APIResponse)
-    /// Asked again, with `.committed`, once the view has reached the Txn's revision.
+    /// Runs the handler again, with `.committed`, once the view has reached the Txn's revision.
     case rerunHandler
   }
 
@@ -174,51 +178,53 @@ public struct PendingCommit: Sendable {
   }
 }
 
-/// What only the shell can do: signatures cost time and need OpenSSL. Workers answer.
+/// Work that the core delegates to the shell: I/O, and signatures, which are slow, need OpenSSL and
+/// run on workers.
 public enum ShellRequest: Equatable, Sendable {
-  /// Whether a bearer token bears the signature of one of the cluster's service account keys.
+  /// Verifies that a bearer token is signed by one of the cluster's service account keys.
   case verify(token: String)
-  /// The shell says whether one of these JWKs (RFC 7517) has signed a token, by `verified`.
+  /// Verifies that a token is signed by one of these JWKs (RFC 7517). The response is `verified`.
   case check(token: String, keys: [Bytes])
-  /// The shell reads a file, and answers as it does to one call.
+  /// Reads a file. The response is the same as for a single call.
   case read(file: String)
-  /// A token with these claims (RFC 7519), signed ES256 with the service account key. The shell
-  /// adds nothing to them.
+  /// Creates a token with exactly these claims (RFC 7519), signed with ES256 and the service
+  /// account key.
   case sign(claims: Bytes)
-  /// The page of `/metrics`: what the shell counts.
+  /// Renders the shell's metrics for `/metrics`.
   case metrics
-  /// How much the nodes of these agents and their pods use.
+  /// Fetches the resource usage of these agents' nodes and pods.
   case usage([AgentRequest])
-  /// These calls are made side by side, and answered together.
+  /// Sends these calls concurrently, and returns the outcomes together.
   case call([OutboundCall])
-  /// These calls are made as the front proxy, and answered like those of `call`.
+  /// Like `call`, but sends the calls as the front proxy.
   case callExtensions([ExtensionCall])
-  /// These agents are asked, and their answers come like those of `call`.
+  /// Like `call`, but sends requests to node agents.
   case callAgents([AgentRequest])
 }
 
 public enum ShellResponse: Hashable, Sendable {
-  /// The token's claims, whose signature is good; nil for a bad one. Times are not judged.
+  /// The claims of a token with a valid signature, or nil if the signature is invalid. Expiry is
+  /// not checked.
   case verified(claims: Bytes?)
   case signed(token: String)
   case metrics(Bytes)
-  /// By node; those whose agent did not answer are missing.
+  /// The usage by node. Nodes whose agent did not respond are missing.
   case usage([String: NodeUsage])
-  /// There is one outcome for each call, in their order.
+  /// One outcome for each call, in order.
   case called([OutboundCall.Outcome])
   case failed(String)
 }
 
-/// A request that an agent answers, over its own HTTPS port.
+/// A request to the HTTPS port of a node agent.
 public struct AgentRequest: Hashable, Sendable {
   public let node: String
-  /// The agent's certificate names the node; this is where it listens.
+  /// The address that the agent listens on. Its certificate has the node's name.
   public let address: String
   public let port: Int
   public let method: String
-  /// Path and query at the agent, as a kubelet has them: `/containerLogs/<ns>/<pod>/<container>`.
+  /// The path and query, as for a kubelet: `/containerLogs/<ns>/<pod>/<container>`.
   public let target: String
-  /// The handshake of a request that switches protocols; empty for any other.
+  /// The headers of a protocol upgrade. Empty for other requests.
   public var fields = HeaderFields()
 
   public init(node: String, address: String, port: Int, method: String, target: String) {

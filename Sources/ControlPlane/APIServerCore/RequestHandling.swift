@@ -4,52 +4,53 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// What a handler may read to decide.
+/// The read-only server state that is available to a handler.
 struct ServerContext: Sendable {
   /// Every API object, up to `revision`.
   let view: ClusterView
   let revision: Int64
-  /// The view is filled.
+  /// Whether the view is populated.
   let isReady: Bool
   let settings: APISettings
   let now: WallTime
   let instant: Instant
-  /// Who may do what, up to `revision`.
+  /// The RBAC rules at `revision`.
   let access: AccessRules
-  /// Tokens whose signature is known to be good.
+  /// The tokens whose signatures have been verified.
   let tokens: TokenCache
-  /// This is nil for a server that knows no OIDC issuer.
+  /// Nil if no OIDC issuer is configured.
   let issuerKeys: IssuerKeys?
   let labels: ObjectLabelIndex
   let extensions: ExtensionAPIs
   let unreadable: UnreadableKeys
 }
 
-/// What an administrator sets for a cluster's API servers; all of them alike.
+/// The settings that all API servers of a cluster share.
 public struct APISettings: Equatable, Sendable {
-  /// Who signs service account tokens: `iss` of those that are made and believed.
+  /// The `iss` claim of the service account tokens that are issued and accepted.
   public var issuer = "https://kubernetes.default.svc.cluster.local"
-  /// Whom tokens are for that speak to the API server; a token for none of them is not believed.
+  /// The API server's audiences. A token for none of them is rejected.
   public var audiences = ["https://kubernetes.default.svc.cluster.local"]
 
-  /// The keys that tokens are checked with, as a JWK Set (RFC 7517); nil where none is believed.
+  /// The keys that verify tokens, as a JWK Set (RFC 7517). Nil if no service account tokens are
+  /// accepted.
   public var tokenKeys: Bytes?
 
-  /// The Secrets of bootstrap tokens are believed.
+  /// Whether bootstrap tokens are accepted.
   public var hasBootstrapTokens = false
-  /// The ID tokens of this issuer are believed.
+  /// The issuer whose ID tokens are accepted.
   @IndirectOptional public var oidc: OIDCSettings?
 
-  /// Pods run as service accounts that are there, see `ObjectRegistry`.
+  /// Whether pods must run as existing service accounts. See `ObjectRegistry`.
   public var hasServiceAccounts = false
 
   public init() {}
 }
 
-/// Leads an exchange whose user is known to the handler that it is for.
+/// Routes an authenticated request to its handler.
 enum RequestHandling {
-  /// Asked again and again until it responds, see `Exchange`. What it throws is answered, once the
-  /// view is fresh.
+  /// Runs repeatedly until it responds (see `Exchange`). A thrown error becomes the response once
+  /// the view is fresh.
   static func verdict(
     _ exchange: inout Exchange, _ serving: ServerContext, _ context: inout PlanContext
   ) throws(APIStatus) -> HandlerAction {
@@ -123,7 +124,7 @@ enum RequestHandling {
     )
   }
 
-  /// The shell has them.
+  /// Serves `/metrics`, which the shell renders.
   private static func metrics(_ exchange: Exchange) throws(APIStatus) -> HandlerAction {
     guard exchange.info.verb == .get else { throw .noSuchPath }
     switch exchange.shellResponse(to: .metrics) {
@@ -137,7 +138,7 @@ enum RequestHandling {
     }
   }
 
-  /// Whether no newer view can change it: what the request itself says wrong.
+  /// Whether the error is caused by the request itself, so that a newer view cannot change it.
   static func isFinal(_ status: APIStatus) -> Bool {
     switch status.code {
     case 400, 401, 405, 406, 413, 415: true

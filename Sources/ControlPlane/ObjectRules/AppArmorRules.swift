@@ -26,7 +26,7 @@ extension BuiltInAdmission {
 }
 
 extension Validator {
-  /// Refuses AppArmor annotations of a new pod that would have no effect.
+  /// Rejects AppArmor annotations of a new pod that would have no effect.
   mutating func appArmorAnnotations(of pod: JSONObject) {
     let annotations = pod.appArmorAnnotations
     guard !annotations.isEmpty else { return }
@@ -54,7 +54,7 @@ extension Validator {
     }
   }
 
-  /// Refuses changes of a pod's AppArmor annotations, which its containers would not follow.
+  /// Rejects changes to a pod's AppArmor annotations, because its containers would not follow them.
   mutating func appArmorAnnotations(of pod: JSONObject, replacing old: JSONObject) {
     let changed = (pod.appArmorAnnotations + old.appArmorAnnotations).map(\.name).filter {
       pod["metadata"]?["annotations"]?[$0] != old["metadata"]?["annotations"]?[$0]

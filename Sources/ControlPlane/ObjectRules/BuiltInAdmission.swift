@@ -2,10 +2,10 @@ public import JSON
 import Objects
 import ReconcilerKit
 
-/// What Kubernetes' admission plugins add to new objects and refuse. Volumes with service account
-/// tokens, and that the account exists, come with the API server.
+/// The changes and rejections of Kubernetes' built-in admission plugins. The API server adds
+/// service account token volumes and checks that the account exists.
 public enum BuiltInAdmission {
-  /// Of a new pod: ServiceAccount, DefaultTolerationSeconds.
+  /// Admits a new pod: ServiceAccount, DefaultTolerationSeconds.
   static func admitNewPod(_ pod: inout JSONObject) -> Rejection? {
     pod.edit("spec") { spec in
       for field in ["serviceAccountName", "serviceAccount"]
@@ -18,13 +18,15 @@ public enum BuiltInAdmission {
     return nil
   }
 
-  /// Of a new pod, by what else there is: LimitRanger, Priority, RuntimeClass.
+  /// Admits a new pod with the plugins that read other objects: LimitRanger, Priority,
+  /// RuntimeClass.
   static func admitNewPodWithView(_ pod: inout JSONObject, _ view: ClusterView) -> Rejection? {
     LimitRanges.applyDefaults(&pod, in: view)
     return PodClasses.setPriority(&pod, in: view) ?? PodClasses.setRuntime(&pod, in: view)
   }
 
-  /// Of a new namespace: it goes only when the namespace controller has emptied it.
+  /// Adds the finalizer that keeps a deleted namespace until the namespace controller has emptied
+  /// it.
   static func admitNewNamespace(_ namespace: inout JSONObject) -> Rejection? {
     namespace.edit("spec") { spec in
       let finalizers = spec["finalizers"]?.array ?? []
@@ -35,7 +37,7 @@ public enum BuiltInAdmission {
     return nil
   }
 
-  /// Of a new node: not ready until its conditions say so (TaintNodesByCondition).
+  /// Taints a new node as not ready until it reports otherwise (TaintNodesByCondition).
   static func admitNewNode(_ node: inout JSONObject) -> Rejection? {
     node.edit("spec") { spec in
       let key = "node.kubernetes.io/not-ready"
@@ -48,14 +50,14 @@ public enum BuiltInAdmission {
     return nil
   }
 
-  /// Of a changed pod: DefaultTolerationSeconds.
+  /// Admits a pod update: DefaultTolerationSeconds.
   public static func admitPodUpdate(_ pod: inout JSONObject) {
     Defaults.edit("spec", of: &pod, addTolerations)
   }
 
   private static let tolerated = ["not-ready", "unreachable"]
 
-  /// Pods stay five minutes on a node that is lost, unless they say otherwise.
+  /// By default, pods tolerate a not-ready or unreachable node for five minutes.
   @discardableResult
   private static func addTolerations(to spec: inout JSONObject) -> Bool {
     var tolerations = spec["tolerations"]?.array ?? []

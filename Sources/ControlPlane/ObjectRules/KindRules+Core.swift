@@ -3,7 +3,7 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Configuration, identity, network and the cluster itself.
+/// The rules of the configuration, identity, networking and cluster kinds.
 extension KindRules {
   static let core: [Kind: KindRules] = configuration.merging(network) { row, _ in row }
     .merging(rbac) { row, _ in row }.merging(quotas) { row, _ in row }
@@ -52,7 +52,7 @@ extension KindRules {
       update: { $0.serviceNetworksUpdate($1, replacing: $2) }),
   ]
 
-  // MARK: - Rights
+  // MARK: - RBAC and certificates
 
   private static let rbac: [Kind: KindRules] = [
     .role: KindRules(
@@ -74,7 +74,7 @@ extension KindRules {
       update: { $0.signingRequestUpdate($1, replacing: $2) }, status: { $0.signingStatus($1) }),
   ]
 
-  // MARK: - Bounds
+  // MARK: - Quotas and classes
 
   private static let quotas: [Kind: KindRules] = [
     .resourceQuota: KindRules(
@@ -95,7 +95,7 @@ extension KindRules {
       content: { $0.runtimeClass($1) }, update: { $0.runtimeClassUpdate($1, replacing: $2) }),
   ]
 
-  // MARK: - What the API server is told by
+  // MARK: - API server configuration
 
   private static let server: [Kind: KindRules] = [
     kind("customresourcedefinitions"): KindRules(
@@ -152,9 +152,9 @@ extension KindRules {
   }
 }
 
-/// Admission that asks what else the cluster has.
+/// Admission that depends on other objects in the cluster.
 enum ClusterAdmission {
-  /// DefaultIngressClass: the newest of those that are marked as the default.
+  /// Sets the newest IngressClass that is marked as the default (DefaultIngressClass).
   static func defaultIngressClass(_ ingress: inout JSONObject, in view: ClusterView) -> Rejection? {
     guard let kind = Kind.stored(plural: "ingressclasses"),
       ingress["spec"]?["ingressClassName"]?.string == nil,
@@ -163,7 +163,7 @@ enum ClusterAdmission {
     let marked = view.objects(kind).filter {
       $0.meta.annotations["ingressclass.kubernetes.io/is-default-class"] == "true"
     }
-    // Later names lose to earlier ones of the same second.
+    // If the creation times are equal, the name that sorts first wins.
     let newest = marked.max {
       let left = $0.meta.creationTime?.milliseconds ?? 0
       let right = $1.meta.creationTime?.milliseconds ?? 0
@@ -174,7 +174,7 @@ enum ClusterAdmission {
     return nil
   }
 
-  /// Priority: one class is given to pods that name none.
+  /// Rejects a second default PriorityClass (plugin Priority).
   static func oneDefaultPriority(_ object: inout JSONObject, in view: ClusterView) -> Rejection? {
     guard object["globalDefault"]?.bool == true else { return nil }
     let other = view.objects(.priorityClass).first { $0.json["globalDefault"]?.bool == true }

@@ -57,7 +57,7 @@ extension KindRules {
     tolerations[].operator = "Equal"
     """)
 
-  /// Gives the taints of a new slice the time of its creation.
+  /// Sets `timeAdded` on the taints of a new slice to its creation time.
   private static func setTaintTimes(_ object: inout JSONObject) {
     var slice = ResourceV1.ResourceSlice(object)
     let (now, devices) = (slice.metadata.creationTimestamp, slice.spec.devices)
@@ -74,7 +74,7 @@ extension KindRules {
     object = slice.json
   }
 
-  /// Refuses access to devices that other pods use, unless the namespace allows it.
+  /// Rejects admin access to devices that other pods use, unless the namespace allows it.
   private static func adminAccess(
     in spec: JSONValue?, of object: JSONObject, _ kind: Kind, _ view: ClusterView
   ) -> Rejection? {

@@ -1,7 +1,8 @@
 import JSON
 import Objects
 
-/// What runs, beside Deployments and ReplicaSets, and what it stores on and scales by.
+/// The rules of the workload, autoscaling and storage kinds, other than Deployments and
+/// ReplicaSets.
 extension KindRules {
   static let workloads: [Kind: KindRules] = [
     .daemonSet: daemonSet, .statefulSet: statefulSet,
@@ -14,7 +15,7 @@ extension KindRules {
     .volumeAttributesClass: volumeAttributesClass,
   ]
 
-  // MARK: - What runs
+  // MARK: - Workloads
 
   private static let daemonSet = KindRules(
     countsGenerations: true, defaults: Defaults.daemonSet,

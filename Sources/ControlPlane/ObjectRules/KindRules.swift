@@ -3,51 +3,53 @@ public import Objects
 public import ReconcilerKit
 import Schemas
 
-/// What the registry does for a kind beside what it does for all. A kind without a row is kept with
-/// its metadata checked and its fields held against the schema.
+/// The kind-specific defaulting, admission and validation rules of the registry. For a kind without
+/// rules, only the metadata and the schema are validated.
 public struct KindRules: Sendable {
-  /// `metadata.generation` counts the changes of its spec.
+  /// Whether `metadata.generation` counts the changes of the spec.
   public var countsGenerations = false
-  /// What is wrong with a name.
+  /// Returns the validation errors of a name.
   var name: @Sendable (String) -> [String] = NameSyntax.validateSubdomain
-  /// Sets what is absent; the same object again gives the same.
+  /// Sets default values. It is idempotent.
   public var defaults: @Sendable (inout JSONObject) -> Void = { _ in }
-  /// Admission of a new object: adds to it, or refuses it.
+  /// Mutates or rejects a new object.
   public var admission: @Sendable (inout JSONObject) -> Rejection? = { _ in nil }
-  /// Admission of a new object that asks what else there is.
+  /// Mutates or rejects a new object, based on other objects in the cluster.
   public var clusterAdmission: @Sendable (inout JSONObject, ClusterView) -> Rejection? = { _, _ in
     nil
   }
-  /// Adds to a new object what follows from its final form, once webhooks have had their say.
+  /// Adds the fields that derive from a new object's final form, after the mutating webhooks.
   public var completion: @Sendable (inout JSONObject) -> Void = { _ in }
-  /// Makes of an update's object, then the old one with its defaults, what is kept of it.
+  /// Prepares an updated object for storage. The second argument is the old object with defaults
+  /// applied.
   public var beforeUpdate: @Sendable (inout JSONObject, JSONObject) -> Void = { _, _ in }
-  /// Gives a new object the status that it begins with, whatever its writer says.
+  /// Sets the initial status of a new object, replacing any that the client sent.
   public var newStatus: @Sendable (inout JSONObject) -> Void = { _ in }
-  /// What is wrong with the content, beside the metadata.
+  /// Validates everything except the metadata.
   var content: @Sendable (inout Validator, JSONObject) -> Void = { _, _ in }
-  /// What is wrong with a new object only.
+  /// Validates the rules that apply only to a new object.
   var newContent: @Sendable (inout Validator, JSONObject) -> Void = { _, _ in }
-  /// What an update must not change: the new value, then the old one with its defaults.
+  /// Validates an update. The arguments are the new object, and the old one with defaults applied.
   var update: @Sendable (inout Validator, JSONObject, JSONObject) -> Void = { _, _, _ in }
-  /// What is wrong with the status.
+  /// Validates the status.
   var status: @Sendable (inout Validator, JSONObject) -> Void = { _, _ in }
 
   public static subscript(kind: Kind) -> KindRules {
     kind.custom.map { custom($0.version) } ?? table[kind] ?? plain
   }
 
-  /// A custom kind's schema judges its content, and the registry asks that by itself.
+  /// Returns the rules of a custom kind. The registry validates its content against its schema
+  /// separately.
   private static func custom(_ version: DefinedVersion) -> KindRules {
     KindRules(
       countsGenerations: true, defaults: { $0 = version.normalized($0) },
       newStatus: { if version.hasStatus { $0["status"] = nil } })
   }
 
-  /// A status is written by whoever acts on the object, never with it.
+  /// The default rules. A status is written by controllers, never together with a new object.
   private static let plain = KindRules(newStatus: { $0["status"] = nil })
 
-  /// A kind has its row in one of the tables.
+  /// The rules of all built-in kinds. Each kind is in only one of the tables.
   private static let table = primary.merging(core) { row, _ in row }.merging(workloads) { row, _ in
     row
   }

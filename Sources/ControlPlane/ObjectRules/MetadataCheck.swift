@@ -1,7 +1,7 @@
 public import JSON
 public import Objects
 
-/// Checks what a conversion webhook has made of an object's metadata.
+/// Validates the metadata that a conversion webhook has returned.
 public enum MetadataCheck {
   /// `field` is `labels` or `annotations`.
   public static func errors(in field: String, of metadata: JSONObject) -> [FieldError] {

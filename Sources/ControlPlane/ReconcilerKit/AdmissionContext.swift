@@ -2,30 +2,31 @@ public import CEL
 public import JSON
 public import Objects
 
-/// What webhooks and policies need to know of a write beside its object.
+/// The information about a write, other than its object, that webhooks and policies need.
 public struct AdmissionContext: Sendable {
-  /// This is who writes, as an authentication/v1 UserInfo. If it is nil, the registry's writer
-  /// does.
+  /// The user who writes, as an authentication/v1 UserInfo. If nil, the registry's writer is used.
   public var user: JSONValue?
-  /// Only an API server has this. A write that needs it ends in `Rejection.needsAPIServer`
-  /// elsewhere.
+  /// Set only in an API server. Elsewhere, a write that needs it fails with
+  /// `Rejection.needsAPIServer`.
   public var server: Server?
-  /// The view holds every object of these kinds, so a policy with such params needs no API server.
+  /// The kinds that the view caches completely. A policy with params of these kinds needs no API
+  /// server.
   public var cachedKinds: Set<Kind> = []
-  /// Webhooks and policies are left out, because they have seen the request in another form, such
-  /// as an Eviction for a deletion.
+  /// Whether webhooks and policies are skipped, because they have seen the request in another form,
+  /// such as an Eviction for a delete.
   public var isExempt = false
-  /// The registry adds here what admission tells of each step, also of one that it refuses.
+  /// The warnings and audit annotations that the registry collects from each step, including
+  /// rejected ones.
   public var notes = AdmissionNotes()
 
   public struct Server: Sendable {
     public var responses: WebhookResponses
     public var authorizer: AuthorizerQuery.Authorizer
-    /// This is the resource in the version that the client speaks.
+    /// The resource, in the API version that the client uses.
     public var resource: Kind?
-    /// These are the members of the client's CreateOptions, UpdateOptions or DeleteOptions.
+    /// The fields of the client's CreateOptions, UpdateOptions or DeleteOptions.
     public var options: JSONObject?
-    /// The client deletes a collection, and so has named no object.
+    /// Whether the request deletes a collection, and therefore names no object.
     public var isDeleteCollection = false
 
     public init(responses: WebhookResponses, authorizer: @escaping AuthorizerQuery.Authorizer) {

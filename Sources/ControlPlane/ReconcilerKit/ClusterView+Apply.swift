@@ -3,10 +3,10 @@ import JSON
 import Objects
 
 extension ClusterView {
-  /// What the store would do with a transaction at this revision: refuse it, and change nothing,
-  /// when a compare fails; else carry it out. For histories on values: tests and tools.
+  /// Applies a transaction at the given revision, as the store would. If a compare fails, throws
+  /// and changes nothing. Used by tests and tools that run without a store.
   ///
-  /// The revision must be above every revision of the view.
+  /// The revision must be higher than every revision in the view.
   public mutating func apply(
     _ transaction: ObjectTransaction, at revision: Int64
   ) throws(CompareFailure) {

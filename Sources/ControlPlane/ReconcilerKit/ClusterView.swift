@@ -4,25 +4,25 @@ import NetworkModel
 public import Objects
 public import Schemas
 
-/// Local, indexed copies of the collections that a component's informers follow.
+/// A local, indexed cache of the collections that a component's informers watch.
 ///
-/// Every answer is in the order of the store's keys, so that decisions do not depend on hashing.
+/// Results are sorted by store key, so that decisions do not depend on hash order.
 public struct ClusterView: Sendable {
   private var objects: [StoreKey: StoredObject] = [:]
   private var byCollection: [Collection: SortedObjects] = [:]
   @Indirect private var indexes: Indexes = Indexes()
   private var isFullyIndexed = true
-  /// The API has these types, by the definitions in the view.
+  /// The API types, including those of the CustomResourceDefinitions in the view.
   @Indirect public private(set) var types = APITypes()
-  /// Every collection holds all changes up to this revision. What a component's informers say; a
-  /// view made of objects is complete.
+  /// The revision up to which all collections are in sync, as reported by the informers. A view
+  /// that is built from objects is always in sync.
   public var syncedRevision: Int64 = .max
-  /// By node: when this process saw its Lease renewed last.
+  /// The time at which this process last observed a renewal of each node's Lease.
   private var leaseRenewalTimes: [String: WallTime] = [:]
-  /// The names of the Nodes that are silent as far as is known without a clock: their agent's
-  /// heartbeat is gone, or their kubelet has been found silent.
+  /// The names of the Nodes that are known to be unresponsive without reading a clock: the agent's
+  /// heartbeat key has expired, or the kubelet's Ready condition is Unknown.
   public private(set) var unresponsiveNodes: Set<String> = []
-  /// These are the webhooks and the policies among the objects, compiled.
+  /// The compiled admission webhooks and policies in the view.
   @Indirect public private(set) var admission = AdmissionRules()
   /// Keys that exist but whose values cannot be read, as objects without content. They appear in no
   /// other lookup, so a decision that relies on an object being absent must check here too.
@@ -34,13 +34,13 @@ public struct ClusterView: Sendable {
 
   public init() {}
 
-  /// A view that is not fully indexed parses only Services and disruption budgets when it takes
-  /// them. It finds other objects by label or selector with a scan, and has no groups of them.
+  /// A view that is not fully indexed only parses Services and disruption budgets on insertion. It
+  /// finds other objects by label or selector with a scan, and has no groups for them.
   public init(isFullyIndexed: Bool) {
     self.isFullyIndexed = isFullyIndexed
   }
 
-  /// For tests and tools: a view of just these.
+  /// Creates a view of exactly these objects, for tests and tools.
   public init(_ objects: [StoredObject]) {
     for object in objects { _ = put(object) }
   }
@@ -51,7 +51,7 @@ public struct ClusterView: Sendable {
 
   public subscript(key: ObjectKey) -> StoredObject? { objects[.object(key)] }
 
-  /// The API object with this uid.
+  /// Returns the API object with this uid.
   public func object(uid: String) -> StoredObject? { indexes.byUID[uid] }
 
   /// Returns all objects of a kind, or those in one namespace.
@@ -129,8 +129,8 @@ public struct ClusterView: Sendable {
     }
   }
 
-  /// Returns the objects that name an owner of this custom kind which is not there, and that the
-  /// garbage collector has still to deal with. It looks at every owner in the view.
+  /// Returns the objects whose owner of this custom kind does not exist, and that the garbage
+  /// collector has not processed yet. Scans every owner in the view.
   public func orphans(of kind: Kind) -> [StoredObject] {
     indexes.byOwner.keys.filter { indexes.byUID[$0] == nil }.sorted().flatMap { uid in
       dependents(of: uid).filter { dependent in
@@ -144,36 +144,36 @@ public struct ClusterView: Sendable {
     }
   }
 
-  /// The API objects that name this uid among their owners.
+  /// Returns the API objects that have an owner reference to this uid.
   public func dependents(of uid: String) -> ArraySlice<StoredObject> {
     counted(indexes.byOwner[uid]?.items[...])
   }
 
-  /// Returns the objects of a namespaced kind that a selector matches and no owner controls.
+  /// Returns the objects of a namespaced kind that match a selector and have no controller.
   public func uncontrolled(
     _ kind: Kind, in namespace: String, matching selector: LabelSelector
   ) -> [StoredObject] {
     let prefix = Bytes("/registry/\(kind.directory)/\(namespace)/")
     let all = indexes.uncontrolledByKind[kind]?.range(withPrefix: prefix) ?? []
-    // Most namespaces have few of them, and an owner may match many pods.
+    // Most namespaces have few uncontrolled objects, while a selector may match many pods.
     guard all.count > 16, hasLabelIndex(kind) else {
       return counted(all).filter { selector.matches($0.meta.labels) }
     }
     return objects(kind, in: namespace, matching: selector).filter { $0.meta.controller == nil }
   }
 
-  /// The Pods that are bound to a node; for an empty name those that are bound to none.
+  /// Returns the Pods that are bound to a node, or the unscheduled Pods for an empty name.
   public func pods(onNode node: String) -> ArraySlice<StoredObject> {
     counted(indexes.podsByNode[node]?.items[...])
   }
 
-  /// The Pods that the Job with this uid has still to look after. Those that have ended and are
-  /// counted are left out, so that a Job's work does not grow with its past.
+  /// Returns the Pods that the Job with this uid still tracks. Finished Pods that are already
+  /// counted are excluded, so that a Job's cost does not grow with its history.
   public func pods(trackedBy job: String) -> ArraySlice<StoredObject> {
     counted(indexes.podsByJob[job]?.items[...])
   }
 
-  /// Everything under `/nodes/<node>/`.
+  /// Returns all entries under `/nodes/<node>/`.
   public func entries(ofNode node: String) -> ArraySlice<StoredObject> {
     counted(indexes.entriesByNode[node]?.items[...])
   }
@@ -183,7 +183,7 @@ public struct ClusterView: Sendable {
     return counted(indexes.byGroup[group]?.items[...])
   }
 
-  /// Returns up to `limit` members of a group that match, and looks at no more than it must.
+  /// Returns up to `limit` matching members of a group, and stops scanning at the limit.
   public func first(_ limit: Int, of group: ObjectGroup, where matches: (StoredObject) -> Bool)
     -> [StoredObject]
   {
@@ -191,8 +191,8 @@ public struct ClusterView: Sendable {
     return first(limit, among: indexes.byGroup[group]?.items[...] ?? [], where: matches)
   }
 
-  /// Returns up to `limit` consecutive members of a group. They begin at a non-negative offset, and
-  /// wrap around at the end.
+  /// Returns up to `limit` consecutive members of a group, starting at a non-negative offset and
+  /// wrapping around at the end.
   public func sample(_ limit: Int, of group: ObjectGroup, startingAt offset: Int) -> [StoredObject]
   {
     precondition(isFullyIndexed, "the view does not have this group")
@@ -201,7 +201,7 @@ public struct ClusterView: Sendable {
     return (0..<min(limit, all.count)).map { all[(offset + $0) % all.count] }
   }
 
-  /// Returns whether any object of a kind matches, and looks at no more than it must.
+  /// Returns whether any object of a kind matches. Stops at the first match.
   public func contains(_ kind: Kind, where matches: (StoredObject) -> Bool) -> Bool {
     !first(1, among: slice(of: kind, in: nil), where: matches).isEmpty
   }
@@ -218,32 +218,33 @@ public struct ClusterView: Sendable {
     return found
   }
 
-  /// The Events about objects of this name, and perhaps a few more.
+  /// Returns the Events for objects with this name. May include a few other Events.
   public func events(about name: String, in namespace: String) -> ArraySlice<StoredObject> {
     let first = ObjectKey(.event, namespace: namespace, name: ObjectNames.eventPrefix(of: name))
     return byCollection[.objects(.event)]?.range(withPrefix: StoreKey.object(first).bytes) ?? []
   }
 
-  /// The records of a Service's EndpointSlices.
+  /// Returns the records of a Service's EndpointSlices.
   public func endpointsRecords(of service: ServiceName) -> ArraySlice<StoredObject> {
     byCollection[.network]?.range(withPrefix: NetworkKey.endpoints(service, slice: "").bytes) ?? []
   }
 
-  /// When the Lease of a node was renewed last: by the clock of whoever saw it, which needs not
-  /// agree with the node's; by the Lease itself where nobody watched. Nil for a node without one.
+  /// Returns when a node's Lease was last renewed, or nil if it has none. Uses the local time at
+  /// which the renewal was observed, because the node's clock may differ, and falls back to
+  /// `spec.renewTime`.
   public func lastLeaseRenewal(ofNode node: String) -> WallTime? {
     if let seen = leaseRenewalTimes[node] { return seen }
     let lease = self[ObjectKey(.lease, namespace: Self.nodeLeaseNamespace, name: node)]
     return lease.flatMap { CoordinationV1.Lease($0).spec.renewTime }
   }
 
-  /// The namespace in which every node has a Lease of its own name.
+  /// The namespace that holds one Lease per node, named after the node.
   public static let nodeLeaseNamespace = "kube-node-lease"
 
-  // MARK: - Following the store
+  // MARK: - Applying store changes
 
-  /// Takes a new or changed object; gives the one that it replaces. A change that moves the object
-  /// in no index replaces it in its places. `time`: when it was seen; nil if nobody watches.
+  /// Inserts or updates an object, and returns the previous one. `time` is when the change was
+  /// observed, or nil if it did not come from a watch.
   public mutating func put(_ object: StoredObject, at time: WallTime? = nil) -> StoredObject? {
     let bytes = object.keyBytes
     let old = objects.updateValue(object, forKey: object.key)
@@ -267,8 +268,8 @@ public struct ClusterView: Sendable {
     return old
   }
 
-  /// Every Lease of a node counts as renewed at `time`: who has not watched until now cannot blame
-  /// a node for what it did not hear.
+  /// Treats every node Lease as renewed at `time`. A process that has only just started watching
+  /// may have missed renewals.
   public mutating func resetLeaseRenewals(at time: WallTime) {
     leaseRenewalTimes = leaseRenewalTimes.mapValues { _ in time }
   }
@@ -364,7 +365,7 @@ public struct ClusterView: Sendable {
     }
   }
 
-  /// Forgets a key; gives what it held.
+  /// Removes a key and returns its object.
   public mutating func remove(_ key: StoreKey) -> StoredObject? {
     guard let old = objects.removeValue(forKey: key) else { return nil }
     let bytes = old.keyBytes

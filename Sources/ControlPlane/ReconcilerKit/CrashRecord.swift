@@ -26,7 +26,7 @@ extension CrashContext {
 }
 
 extension WorkKey {
-  /// The key as logs and events show it.
+  /// The key as it appears in logs and events.
   public var text: String {
     switch self {
     case .key(let key): key.bytes.text

@@ -2,7 +2,8 @@ public import Base
 public import JSON
 import Objects
 
-/// Says why the cluster ends a pod that did nothing wrong: its condition `DisruptionTarget`.
+/// The reason why the cluster terminates a healthy pod, as stored in its `DisruptionTarget`
+/// condition.
 public struct Disruption: Hashable, Sendable {
   public let reason: String
   public let message: String
@@ -12,7 +13,7 @@ public struct Disruption: Hashable, Sendable {
     self.message = message
   }
 
-  /// Writes the condition into a pod's status, in place of an earlier one.
+  /// Sets the condition in a pod's status, replacing any existing one.
   public func setCondition(_ pod: inout JSONObject, at now: WallTime) {
     let condition: JSONValue = [
       "type": "DisruptionTarget", "status": "True", "lastProbeTime": nil,

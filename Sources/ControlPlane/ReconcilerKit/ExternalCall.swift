@@ -1,21 +1,22 @@
 public import Base
 public import JSON
 
-/// A change outside of the store, which a program of the administrator's makes. A plan asks for
-/// it, the component's shell runs the program, and the key is planned again with the outcome.
+/// A change outside the store, made by a program that the administrator provides. A plan requests
+/// the call, the component runs the program, and the key is reconciled again with the outcome.
 ///
-/// No fence reaches outside. A reconciler must therefore note an errand in the store before it asks
-/// for it, and a successor that finds the note must wait until the errand's time is over.
+/// Leader fencing only protects store writes. A reconciler must therefore record a call in the
+/// store before requesting it, and a new leader that finds the record must wait until the call has
+/// timed out.
 public struct ExternalCall: Hashable, Sendable {
   public let program: String
   public let arguments: [String]
   public let input: JSONValue
-  /// The program is killed this long after the plan was made.
+  /// The time after planning at which the program is killed.
   public let timeout: Duration
 
   public enum Outcome: Hashable, Sendable {
     case done(output: Bytes)
-    /// The reason is meant for users. Any part of the change may have happened.
+    /// `reason` is shown to users. The change may have been partly applied.
     case failed(reason: String)
   }
 

@@ -3,33 +3,34 @@ public import JSON
 import NetworkModel
 public import Objects
 
-/// One thing that a reconciler, or a user's command, wants written. `ObjectRegistry` turns it into
-/// values: nobody else writes API objects.
+/// A write that a reconciler or a CLI command requests. `ObjectRegistry` converts intents to store
+/// writes, and is the only writer of API objects.
 public enum Intent: Hashable, Sendable {
-  /// A new object: `metadata.name` or `metadata.generateName`, and what is wanted of it. The
-  /// registry gives the uid, the time and the defaults.
+  /// Creates an object, which must have `metadata.name` or `metadata.generateName`. The registry
+  /// sets the uid, the creation time and the defaults.
   case create(Kind, JSONObject)
-  /// Everything but the status; refused when the object is no longer as `from` has it.
+  /// Updates everything except the status. Fails if the object has changed since `from` was read.
   case update(from: StoredObject, to: JSONObject)
-  /// Only the status of `to` is taken.
+  /// Updates only the status.
   case updateStatus(from: StoredObject, to: JSONObject)
-  /// Only what the subresource is about is taken from `to`.
+  /// Updates only the fields that belong to the subresource.
   case updateSubresource(from: StoredObject, to: JSONObject, Subresource)
-  /// Puts a pod on a node, and says so in its condition PodScheduled.
+  /// Binds a pod to a node and sets its PodScheduled condition.
   case bind(pod: StoredObject, node: String)
-  /// As a user's DELETE: finalizers and grace decide whether the object goes or is only marked.
+  /// Deletes an object like a DELETE request. With finalizers or a grace period, it is only marked
+  /// for deletion.
   case delete(StoredObject, DeleteOptions)
-  /// Writes a key that is no API object; `from` is nil where it must not exist yet.
+  /// Writes a key that is not an API object. If `from` is nil, the key must not exist.
   case put(StoreKey, JSONObject, from: StoredObject?)
-  /// Makes such a key exist, without a value. Nothing is compared, so steps that mark the
-  /// same key do not refuse each other.
+  /// Creates such a key with an empty value. The write is unconditional, so steps that write the
+  /// same marker do not conflict.
   case putMarker(StoreKey)
-  /// Writes an encoded record under `/network/`; `from` is nil where it must not exist yet.
+  /// Writes an encoded record under `/network/`. If `from` is nil, the key must not exist.
   case putRecord(NetworkKey, Bytes, from: StoredObject?)
   /// Removes a key that is not an API object, or whose value is unreadable.
   case remove(StoredObject)
 
-  /// This is the kind of the API object that is written, or nil for any other key.
+  /// The kind of the API object that is written, or nil for any other key.
   public var objectKind: Kind? {
     switch self {
     case .create(let kind, _): kind
@@ -40,7 +41,7 @@ public enum Intent: Hashable, Sendable {
     }
   }
 
-  /// A part of an object that is written apart from the rest, beside its status.
+  /// A subresource other than `status`: a part of an object that is written separately.
   public enum Subresource: String, Hashable, Sendable {
     /// `spec.finalizers` of a Namespace.
     case finalize
@@ -53,23 +54,25 @@ public enum Intent: Hashable, Sendable {
   }
 }
 
-/// meta/v1 DeleteOptions.
+/// The options of a delete (meta/v1 DeleteOptions).
 public struct DeleteOptions: Hashable, Sendable {
-  /// Seconds from SIGTERM to SIGKILL for pods; nil takes the pod's own.
+  /// For pods, the seconds between SIGTERM and SIGKILL. If nil, the pod's own grace period applies.
   public var gracePeriodSeconds: Int64?
-  /// Nil: as the object's finalizers say already, else in the background.
+  /// How dependents are deleted. If nil, the object's finalizers decide, and the default is
+  /// background.
   public var propagation: Propagation?
-  /// Becomes a pod's condition in the same write. Users cannot send it.
+  /// The `DisruptionTarget` condition to set on a pod in the same write. Not available to API
+  /// clients.
   public var disruption: Disruption?
-  /// A reconciler's own finalizer, which goes in the same write. Users cannot ask for this.
+  /// A reconciler's own finalizer to remove in the same write. Not available to API clients.
   public var finalizerToRemove: String?
 
   public enum Propagation: String, Sendable {
-    /// Dependents go after the object.
+    /// Dependents are deleted after the object.
     case background = "Background"
-    /// Dependents go first; the object waits for them.
+    /// Dependents are deleted before the object.
     case foreground = "Foreground"
-    /// Dependents stay, without this owner.
+    /// Dependents remain, and their owner reference is removed.
     case orphan = "Orphan"
   }
 

@@ -3,28 +3,28 @@ public import JSON
 public import Objects
 import Schemas
 
-/// What the store is asked to do in one Txn, before a component adds its fence.
+/// The compares and writes of one store Txn, before a component adds its leader fence.
 public struct ObjectTransaction: Hashable, Sendable {
-  /// All must hold; no two are alike.
+  /// The conditions that must all hold. Contains no duplicates.
   public var compares: [Precondition]
-  /// Empty where everything is as the step wants it: then nothing is to be sent.
+  /// Empty if the step changes nothing, in which case no Txn is sent.
   public var writes: [Write]
-  /// The API objects among the writes, for who answers with them: as the writes leave them, and one
-  /// that goes as it was at its end.
+  /// The API objects as they are after the writes, for use in responses. A deleted object has its
+  /// final state.
   public private(set) var writtenObjects: [WrittenObject] = []
   /// The writes that can be rebased. Each also has its entries in `compares` and `writes`.
   public var sharedUpdates: [SharedUpdate] = []
 
-  /// Admission tells this beside its decision.
+  /// The warnings and audit annotations from admission.
   public var notes = AdmissionNotes()
 
-  /// The client gets each of these in a `Warning` field, also if the write is refused after all.
+  /// Each is returned to the client in a `Warning` header, even if the write is rejected later.
   public var warnings: [String] {
     get { notes.warnings }
     set { notes.warnings = newValue }
   }
 
-  /// The audit log gets these, also if the write is refused after all.
+  /// These are added to the audit log, even if the write is rejected later.
   public var auditAnnotations: [String: String] {
     get { notes.auditAnnotations }
     set { notes.auditAnnotations = newValue }
@@ -33,7 +33,7 @@ public struct ObjectTransaction: Hashable, Sendable {
   public struct WrittenObject: Hashable, Sendable {
     public let key: ObjectKey
     public let json: JSONObject
-    /// The same as text.
+    /// The JSON encoding of `json`.
     public let value: Bytes
   }
 
@@ -41,11 +41,12 @@ public struct ObjectTransaction: Hashable, Sendable {
     public var key: Bytes
     public var revision: Revision
 
-    /// The half of a key's history that is compared.
+    /// The revision of the key that is compared.
     public enum Revision: Hashable, Sendable {
-      /// Its last change; 0: the key must not exist.
+      /// The key's mod revision. 0 means that the key must not exist.
       case modified(Int64)
-      /// Its creation: the key has existed without a break since then. 0: it must not exist.
+      /// The key's create revision, so the key has existed continuously since then. 0 means that it
+      /// must not exist.
       case created(Int64)
     }
 
@@ -61,7 +62,8 @@ public struct ObjectTransaction: Hashable, Sendable {
 
   public enum Write: Hashable, Sendable {
     case put(key: StoreKey, value: Bytes)
-    /// Under the component's lease for events, whose time to live is an hour as in Kubernetes.
+    /// A put that is attached to the component's event lease, whose TTL is one hour as in
+    /// Kubernetes.
     case putEvent(key: StoreKey, value: Bytes)
     case delete(key: StoreKey)
 
@@ -77,7 +79,7 @@ public struct ObjectTransaction: Hashable, Sendable {
     self.writes = writes
   }
 
-  /// Adds a compare unless it is there already.
+  /// Adds a compare unless it is already present.
   public mutating func addCompare(_ compare: Precondition) {
     if !compares.contains(compare) { compares.append(compare) }
   }
@@ -85,14 +87,14 @@ public struct ObjectTransaction: Hashable, Sendable {
   public mutating func put(_ key: ObjectKey, _ json: JSONObject) {
     let json = key.kind.custom?.stored(json) ?? json
     let (storeKey, value) = (StoreKey.object(key), json.bytes)
-    // What happened is told for an hour after it was told last.
+    // An Event expires one hour after its last update.
     writes.append(
       key.kind == .event
         ? .putEvent(key: storeKey, value: value) : .put(key: storeKey, value: value))
     writtenObjects.append(WrittenObject(key: key, json: json, value: value))
   }
 
-  /// Stores other content for an object that is put: what a webhook has converted it to.
+  /// Replaces the stored value of a put, with the result of a conversion webhook.
   public mutating func replaceStoredValue(_ json: JSONObject, at key: ObjectKey) {
     for index in writes.indices where writes[index].key == .object(key) {
       writes[index] = .put(key: .object(key), value: json.bytes)

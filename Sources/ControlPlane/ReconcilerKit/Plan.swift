@@ -1,25 +1,27 @@
 public import Base
 public import Objects
 
-/// What a reconciler decided: writes in order, and when to look again although nothing changes.
+/// The result of one reconciliation: the writes to make, and when to reconcile the key again.
 public struct Plan: Equatable, Sendable {
-  /// Each becomes one Txn of the store and leaves a legal state.
+  /// Each step becomes one store Txn, and must leave the cluster in a valid state.
   public var steps: [Step]
   public var order: Order
-  /// Plan the key again after this time; nil where only a change can matter.
+  /// The delay after which the key is reconciled again. If nil, only a change triggers it.
   public var requeueAfter: Duration?
-  /// Plan the key again once every collection of the view has reached this revision: for decisions
-  /// that rest on something not being there, such as the last of an owner's dependents.
+  /// The key is reconciled again once all collections of the view are synced to this revision.
+  /// Needed for decisions that rely on an object being absent, such as the last dependent of an
+  /// owner.
   public var awaitedRevision: Int64?
-  /// Plan the key again once this is answered, with the answer in `PlanContext.usage`.
+  /// A metrics request. The key is reconciled again with the response in `PlanContext.usage`.
   public var usageRequest: UsageRequest?
-  /// Plan the key again once this has run, with the outcome in `PlanContext.externalCallOutcome`.
+  /// An external call to run. The key is reconciled again with the outcome in
+  /// `PlanContext.externalCallOutcome`.
   public var externalCall: ExternalCall?
 
   public enum Order: Hashable, Sendable {
-    /// A step waits until the one before it is committed.
+    /// Each step starts after the previous one is committed.
     case sequential
-    /// No step relies on another: all may be under way at once.
+    /// The steps do not depend on each other, and may be in flight concurrently.
     case independent
   }
 
@@ -31,21 +33,21 @@ public struct Plan: Equatable, Sendable {
 
   public static let nothing = Plan()
 
-  /// Nothing to write before the view has reached a revision.
+  /// Returns a plan that only waits until the view is synced to a revision.
   public static func waiting(for revision: Int64) -> Plan {
     var plan = Plan()
     plan.awaitedRevision = revision
     return plan
   }
 
-  /// Nothing to write before it is known how much some pods use.
+  /// Returns a plan that only requests the resource usage of pods.
   public static func requestingUsage(_ request: UsageRequest) -> Plan {
     var plan = Plan()
     plan.usageRequest = request
     return plan
   }
 
-  /// Nothing to write before an errand has run. A key has one errand under way at most.
+  /// Returns a plan that only runs an external call. A key has at most one call in flight.
   public static func running(_ externalCall: ExternalCall) -> Plan {
     var plan = Plan()
     plan.externalCall = externalCall
@@ -53,17 +55,17 @@ public struct Plan: Equatable, Sendable {
   }
 }
 
-/// One Txn: all of it or nothing. It writes at most one object of each API collection, because a
-/// client that resumes a watch at a resourceVersion must not miss the second one. Only the quotas
-/// that admission charges for an object are all written with it.
+/// A group of writes that is committed atomically, in one Txn. It writes at most one object per API
+/// collection, because a client that resumes a watch at a resourceVersion could miss the second
+/// one. The exception is quotas: all that admission charges are written with the object.
 public struct Step: Hashable, Sendable {
   public var intents: [Intent]
-  /// What else must still be so when the store applies the step, beside what the intents replace.
+  /// Preconditions for the step, in addition to those implied by the intents.
   public var guards: [Guard]
-  /// Recorded in the same Txn, so that it is told exactly when the state changes.
+  /// An Event that is written in the same Txn, so it exists exactly if the change is committed.
   @IndirectOptional public var event: PlannedEvent?
-  /// An API server has made this of the intents about API objects, see `DelegatedStep`. Reconcilers
-  /// leave it nil.
+  /// The transaction that an API server built from the intents for API objects (see
+  /// `DelegatedStep`). Reconcilers leave it nil.
   @IndirectOptional public var admittedTransaction: ObjectTransaction?
 
   public init(_ intents: [Intent], guards: [Guard] = [], event: PlannedEvent? = nil) {
@@ -73,7 +75,7 @@ public struct Step: Hashable, Sendable {
   }
 }
 
-/// A key that must still be as the decision read it.
+/// A precondition of a step: a key must still be in the state in which the reconciler read it.
 public struct Guard: Hashable, Sendable {
   public let key: StoreKey
   public let revision: ObjectTransaction.Precondition.Revision
@@ -83,17 +85,18 @@ public struct Guard: Hashable, Sendable {
     self.revision = revision
   }
 
-  /// 0: the key must not exist.
+  /// A `modRevision` of 0 means that the key must not exist.
   public init(key: StoreKey, modRevision: Int64) {
     self.init(key: key, revision: .modified(modRevision))
   }
 
-  /// The object as it was read.
+  /// Requires that the object has not changed since it was read.
   public static func unchanged(_ object: StoredObject) -> Guard {
     Guard(key: object.key, modRevision: object.modRevision)
   }
 
-  /// The object that was read, changed or not: it was not removed, nor removed and made anew.
+  /// Requires that the object has not been deleted or recreated since it was read. It may have
+  /// changed.
   public static func exists(_ object: StoredObject) -> Guard {
     Guard(key: object.key, revision: .created(object.createRevision))
   }
@@ -101,11 +104,12 @@ public struct Guard: Hashable, Sendable {
   public static func absent(_ key: StoreKey) -> Guard { Guard(key: key, modRevision: 0) }
 }
 
-/// What `kubectl describe` and `kubectl get events` tell of an object (core/v1 Event).
+/// An Event (core/v1) to record for an object, as shown by `kubectl describe` and `kubectl get
+/// events`.
 public struct PlannedEvent: Hashable, Sendable {
   public var regarding: StoredObject
   public var type: EventType
-  /// One word, CamelCase: `Scheduled`, `FailedScheduling`, `SuccessfulCreate`.
+  /// A single CamelCase word, such as `Scheduled`, `FailedScheduling` or `SuccessfulCreate`.
   public var reason: String
   public var message: String
 

@@ -1,22 +1,22 @@
 public import Base
 
-/// Bugs in the control plane that the simulator must find.
+/// Deliberate control plane bugs, which are injected to verify that the simulator finds them.
 public enum PlantedBug: String, PlantableBug {
   /// No transaction compares the component's election key.
   case noFence = "no-fence"
-  /// The fence looks at the component's own key alone, not at older candidates'.
+  /// The fence checks only the component's own election key, not those of older candidates.
   case fenceWithoutRange = "fence-without-range"
-  /// A key is planned again before the informers have seen its own last commit.
+  /// A key is reconciled again before the informers have seen its last commit.
   case planBeforeOwnCommit = "plan-before-own-commit"
-  /// A new leader plans without reading how far the store is.
+  /// A new leader reconciles without first reading the store's current revision.
   case staleAfterWinning = "stale-after-winning"
   /// Two new pods are written in one transaction.
   case twoPodsInOneTxn = "two-pods-in-one-txn"
-  /// An informer drops an event now and then.
+  /// An informer occasionally drops an event.
   case lostWatchEvent = "lost-watch-event"
-  /// An object with finalizers is removed at once.
+  /// An object with finalizers is removed immediately.
   case droppedFinalizer = "dropped-finalizer"
-  /// Pods of a node that is only slow are replaced at once.
+  /// The pods of a node that is merely slow are replaced immediately.
   case slowNodeReplaced = "slow-node-replaced"
   /// A ReplicationController counts only its pods that are ready.
   case unreadyReplicasUncounted = "unready-replicas-uncounted"
@@ -28,7 +28,7 @@ public enum PlantedBug: String, PlantableBug {
   case daemonsReplacedAtOnce = "daemons-replaced-at-once"
   /// A Job does not count pending pods against its parallelism.
   case pendingPodsUncounted = "pending-pods-uncounted"
-  /// A CronJob that forbids concurrency starts a Job beside a running one.
+  /// A CronJob that forbids concurrency starts a Job while another is running.
   case concurrentRun = "concurrent-run"
   /// A finished Job is removed before its time to live has passed.
   case expiredEarly = "expired-early"
@@ -38,9 +38,9 @@ public enum PlantedBug: String, PlantableBug {
   case evictedPodsHealthy = "evicted-pods-healthy"
   /// A certificate is issued for a request that nobody has approved.
   case signedUnapproved = "signed-unapproved"
-  /// A volume is bound to a claim although another claim has it.
+  /// A volume is bound to a claim although it is already bound to another.
   case volumeBoundTwice = "volume-bound-twice"
-  /// The scheduler preempts pods that their disruption budget does not let go.
+  /// The scheduler preempts pods in violation of their disruption budget.
   case budgetPreempted = "budget-preempted"
   /// The scheduler preempts pods of the same priority.
   case equalsPreempted = "equals-preempted"

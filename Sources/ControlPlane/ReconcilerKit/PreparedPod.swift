@@ -11,13 +11,13 @@ public struct PreparedPod: Sendable {
     (self.submitted, self.prepared) = (submitted, prepared)
   }
 
-  /// Returns the prepared form of another pod, still with this one's uid. Returns nil unless the
-  /// other pod is a replica of this one.
+  /// Returns the prepared form of another pod, still with this pod's uid, or nil if the other pod
+  /// is not a replica of this one.
   public mutating func replica(for pod: JSONObject) -> JSONObject? {
     let (meta, own) = (CoreV1.Pod(pod).metadata, CoreV1.Pod(submitted).metadata)
     var renamed = pod
     renamed.edit("metadata") { $0["name"] = .string(own.name) }
-    // Without a controller, each pod gets a token volume with a name of its own.
+    // Without a controller, each pod gets a token volume with a unique name.
     guard Self.differInSuffix(meta.name, own.name), renamed == submitted,
       meta.ownerReferences.contains(where: { $0.controller == true })
     else { return nil }

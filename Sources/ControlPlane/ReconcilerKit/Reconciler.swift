@@ -2,46 +2,52 @@ public import Base
 public import Objects
 public import Schemas
 
-/// A function from what is to what must be written, called again whenever something changes.
+/// A control loop: it compares the current state of the cluster with the desired state, and returns
+/// the writes that bring them closer. It is called again whenever something relevant changes.
 ///
-/// Level-triggered: the key says what to look at, never what happened. Pure: reads the view and
-/// nothing else. Every copy may be stopped after any write and started anew.
+/// Reconcilers are level-triggered: a key identifies the object to check, not the change that
+/// occurred. They are pure functions of the view and the context, and do no I/O. Any replica may be
+/// stopped after any write and restarted.
 public protocol Reconciler: Sendable {
-  /// Names it in flags, logs, metrics and elections: `deployment`.
+  /// The name used in flags, logs, metrics and leader elections, such as `deployment`.
   var name: String { get }
-  /// Whether one copy acts and the others stand by. A reconciler without a leader must be safe
-  /// when every copy acts: each of its steps compares all that it relies on.
+  /// Whether only an elected leader runs the reconciler, while other replicas are on standby. If
+  /// false, all replicas run concurrently, so each step must compare all the state that it relies
+  /// on.
   var electsLeader: Bool { get }
-  /// Whether a key waits after a slow write, so that its next plan covers several changes. It suits
-  /// reconcilers that summarize many pods. False by default.
+  /// Whether a key is delayed after a slow write, so that its next plan covers several changes.
+  /// Useful for reconcilers that aggregate many pods. False by default.
   var batchesChanges: Bool { get }
-  /// Names it in Events, as Kubernetes does: `source.component`, `reportingComponent`.
+  /// The component name in Events (`source.component` and `reportingComponent`), as in Kubernetes.
   var eventSource: String { get }
-  /// Whose the fields that it writes become: the program's name, as in Kubernetes.
+  /// The field manager that owns the fields it writes. As in Kubernetes, this is the program's
+  /// name.
   var fieldManager: String { get }
-  /// What it reads.
+  /// The collections that the reconciler watches and reads.
   var collections: [Collection] { get }
-  /// The keys to plan after an object came, changed or went. `new` is nil for one that went; both
-  /// views of the object are given, because either may name whom it concerns. `view` is after it.
+  /// Returns the keys to reconcile after an object was added (`old` is nil), updated or deleted
+  /// (`new` is nil). Both versions are passed, because each may refer to different objects. `view`
+  /// already includes the change.
   func affectedKeys(
     old: StoredObject?, new: StoredObject?, in view: ClusterView
   ) -> [WorkKey]
-  /// Returns the keys to plan while an object is unreadable. Most reconcilers have none.
+  /// Returns the keys to reconcile while an object cannot be decoded. Empty by default.
   func affectedKeys(unreadable key: ObjectKey, in view: ClusterView) -> [WorkKey]
-  /// Returns an index for a host that will show it every change of `collections` from now on, and
-  /// hand it in as `PlanContext.index`. Most reconcilers have none.
+  /// Builds an optional index of the view. The runtime updates it with every later change to
+  /// `collections`, and passes it as `PlanContext.index`. Nil by default.
   func makeIndex(of view: ClusterView) -> (any ViewIndex)?
-  /// What to write so that `key` is as it should be; `.nothing` where it is.
+  /// Returns the writes that move `key` toward its desired state, or `.nothing` if it is up to
+  /// date.
   func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan
-  /// What to write when the registry refused a step of the key's plan: so that users see why
-  /// nothing comes of it. The key is planned again after a while.
+  /// Returns the writes, such as an Event or a condition, that show users why the registry rejected
+  /// a step of the key's plan. The key is retried after a delay.
   func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan
 }
 
 extension Reconciler {
-  /// `deployment-controller`, as kube-controller-manager names most.
+  /// Follows kube-controller-manager's naming, such as `deployment-controller`.
   public var eventSource: String { "\(name)-controller" }
 
   public var batchesChanges: Bool { false }
@@ -52,49 +58,53 @@ extension Reconciler {
 
   public func makeIndex(of view: ClusterView) -> (any ViewIndex)? { nil }
 
-  /// Most have nowhere to say it.
+  /// By default, a rejection is not reported on any object.
   public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan { .nothing }
 }
 
-/// What a reconciler is asked to look at.
+/// An item in a reconciler's work queue: it identifies what to reconcile.
 public enum WorkKey: Hashable, Sendable {
-  /// What concerns one key of the store.
+  /// A single store key, usually an API object.
   case key(StoreKey)
-  /// All of it at once: for decisions that depend on each other, such as where pods fit. Every
-  /// reconciler is asked once when it begins to act: for what must exist although nothing names it.
+  /// The whole cluster, for decisions that depend on each other, such as scheduling. Every
+  /// reconciler also receives this key once when it becomes active, so that it can create objects
+  /// that must always exist.
   case everything
 }
 
 extension WorkKey {
   public static func object(_ key: ObjectKey) -> WorkKey { .key(.object(key)) }
 
-  /// The namespace for which the work is done. It is empty for the cluster's own work.
+  /// The namespace of the object, or empty for any other key.
   public var namespace: String {
     if case .key(.object(let key)) = self { key.namespace } else { "" }
   }
 }
 
-/// What a decision may know beside the view.
+/// The inputs of a reconciliation other than the view, such as the time and a random generator.
 public struct PlanContext: Sendable {
   public let now: WallTime
-  /// For names and uids of new objects: another draw for each.
+  /// The source of randomness for the names and uids of new objects.
   public var random: PRNG
-  /// Whose fields what is written becomes; nil: nobody keeps account of it.
+  /// The field manager that owns the written fields. If nil, ownership is not tracked.
   @IndirectOptional public var manager: FieldManager?
-  /// The answer to the key's last `Plan.usageRequest`. It is handed in until a plan has been carried out.
+  /// The response to the key's last `Plan.usageRequest`. It is passed in until a plan has been
+  /// executed.
   @IndirectOptional public var usage: UsageResponse?
-  /// The outcome of the key's last `Plan.externalCall`, which is handed in for just as long.
+  /// The outcome of the key's last `Plan.externalCall`. It is passed in until a plan has been
+  /// executed.
   @IndirectOptional public var externalCallOutcome: ExternalCall.Outcome?
-  /// A plan may leave a value here for the next plan of its key. It is kept only if the plan is
-  /// carried out, and it is lost with the lead, so a reconciler must be safe without it.
+  /// A value that a reconciler can save for the next reconciliation of the same key. It is retained
+  /// only if the plan is executed, and is lost with leadership, so a reconciler must be safe
+  /// without it.
   public var savedState: (any Sendable)?
-  /// The reconciler's index, if its host keeps one. It is kept whatever becomes of the plan.
+  /// The reconciler's index, if the runtime maintains one. It is retained even if the plan fails.
   public var index: (any ViewIndex)?
-  /// The registry shows this to webhooks and policies.
+  /// The information that the registry passes to admission webhooks and policies.
   @Indirect public var admission = AdmissionContext()
-  /// The registry keeps the last pod that it has created for this plan.
+  /// The last pod that the registry created for this plan, cached to prepare its replicas faster.
   @IndirectOptional public var lastPreparedPod: PreparedPod?
   public var plantedBug: PlantedBug?
 

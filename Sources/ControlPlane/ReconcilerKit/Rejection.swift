@@ -1,6 +1,6 @@
 public import Objects
 
-/// Why the registry does not write what was asked; Kubernetes' reasons and texts.
+/// The reason why the registry rejects a write, with Kubernetes' status reasons and messages.
 public indirect enum Rejection: Error, Hashable, Sendable {
   /// 422 Invalid
   case invalid(Kind, name: String, [FieldError])
@@ -8,25 +8,25 @@ public indirect enum Rejection: Error, Hashable, Sendable {
   case badRequest(String)
   /// 403 Forbidden
   case forbidden(Kind, name: String, reason: String)
-  /// 403 Forbidden: nothing new comes into a namespace that is on its way out
+  /// 403 Forbidden: objects cannot be created in a terminating namespace.
   case namespaceTerminating(Kind, name: String, namespace: String)
   /// 404 NotFound
   case notFound(Kind, name: String)
   /// 409 AlreadyExists
   case alreadyExists(Kind, name: String)
-  /// 409 AlreadyExists: what has the name is on its way out
+  /// 409 AlreadyExists: the object with this name is being deleted.
   case beingDeleted(Kind, name: String)
   /// 409 Conflict
   case conflict(Kind, name: String, reason: String)
-  /// 500 without a reason: what Kubernetes' registry words as a plain error.
+  /// 500 without a reason, for cases in which Kubernetes' registry returns a plain error.
   case failed(String)
-  /// A webhook or a policy has refused the write, with a code of its own.
+  /// A webhook or policy denied the write, with its own status code.
   case denied(Denial)
-  /// Nothing is decided before these calls are answered. Only an API server gets this.
+  /// The decision requires the responses to these calls. Only occurs in an API server.
   case awaitsWebhooks([WebhookCall])
-  /// Nothing is decided before this object is converted. Only an API server gets this.
+  /// The decision requires this object to be converted. Only occurs in an API server.
   case awaitsConversion(ConversionCall)
-  /// The webhook or the policy that the text names can be asked by an API server only.
+  /// Only an API server can evaluate the webhook or policy that the string describes.
   case needsAPIServer(for: String)
 }
 
@@ -35,7 +35,7 @@ extension Rejection {
     the object has been modified; please apply your changes to the latest version and try again
     """
 
-  /// HTTP's code, as kube-apiserver answers.
+  /// The HTTP status code, as kube-apiserver returns it.
   public var code: Int {
     switch self {
     case .invalid: 422
@@ -48,7 +48,7 @@ extension Rejection {
     }
   }
 
-  /// meta/v1 StatusReason.
+  /// The meta/v1 StatusReason.
   public var reason: String {
     switch self {
     case .invalid: "Invalid"
@@ -63,7 +63,7 @@ extension Rejection {
     }
   }
 
-  /// The message as kube-apiserver words it: `Deployment.apps "web" is invalid: spec.replicas:
+  /// The message in kube-apiserver's format: `Deployment.apps "web" is invalid: spec.replicas:
   /// ...`.
   public var message: String {
     switch self {
@@ -96,7 +96,7 @@ extension Rejection {
     kind.group.isEmpty ? name : "\(name).\(kind.group)"
   }
 
-  /// Each once; in brackets where there are several (field.ErrorList.ToAggregate).
+  /// Joins the distinct errors, in brackets if there are several (field.ErrorList.ToAggregate).
   private static func joined(_ errors: [FieldError]) -> String {
     var seen: Set<String> = []
     let texts = errors.map(\.description).filter { seen.insert($0).inserted }

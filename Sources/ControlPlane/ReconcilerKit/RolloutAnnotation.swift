@@ -1,6 +1,6 @@
 public import Objects
 
-/// The annotations by which a Deployment asks for more than Kubernetes' rollouts.
+/// The Deployment annotations that enable Keelson's extensions to Kubernetes rollouts.
 public enum RolloutAnnotation: String, CaseIterable, Sendable {
   case revertOnFailure = "keelson.dev/revert-on-failure"
   case rolloutOnChange = "keelson.dev/rollout-on-change"

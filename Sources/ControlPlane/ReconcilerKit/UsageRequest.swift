@@ -2,12 +2,13 @@ public import JSON
 public import Base
 public import Objects
 
-/// Asks the metrics API how much some pods use. Usage changes all the time and is never stored, so
-/// no view has it: a plan asks, the component's shell fetches, and the key is planned again.
+/// A request to the metrics API for the resource usage of pods. Usage changes constantly and is not
+/// stored, so it is not in the view: a plan requests it, the runtime fetches it, and the key is
+/// reconciled again.
 public struct UsageRequest: Hashable, Sendable {
   public let namespace: String
   public let selector: LabelSelector
-  /// Further API paths to read, for custom and external metrics.
+  /// Additional API paths to read, for custom and external metrics.
   public var paths: [String] = []
 
   public init(namespace: String, selector: LabelSelector) {
@@ -16,17 +17,17 @@ public struct UsageRequest: Hashable, Sendable {
   }
 }
 
-/// The answer to a `UsageRequest`.
+/// The response to a `UsageRequest`.
 public struct UsageResponse: Hashable, Sendable {
   public let request: UsageRequest
   public let outcome: Outcome
   public let received: WallTime
 
   public enum Outcome: Hashable, Sendable {
-    /// Pods that do not run, or whose node is silent, are missing. `documents` has the response for
-    /// each path, or a Status if the request has failed.
+    /// Pods that are not running, or whose node is unresponsive, are omitted. `documents` has the
+    /// response for each path, or a Status if the request failed.
     case measured([PodUsage], documents: [String: JSONValue] = [:])
-    /// The reason is meant for users.
+    /// `reason` is shown to users.
     case failed(reason: String)
   }
 

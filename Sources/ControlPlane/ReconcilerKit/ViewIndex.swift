@@ -1,10 +1,10 @@
 public import Objects
 
-/// What a reconciler derives from the view and keeps up change by change, because deriving it anew
-/// for each plan would cost too much.
+/// Data that a reconciler derives from the view and updates incrementally, because recomputing it
+/// for each plan would be too expensive.
 ///
-/// An index only saves work. A plan that is made with a new one must be just as right.
+/// An index is only an optimization. A plan must be equally correct with a newly built index.
 public protocol ViewIndex: Sendable {
-  /// Takes note of an object that came, changed or went. The view has the change already.
+  /// Updates the index for an added, changed or deleted object. `view` already includes the change.
   mutating func update(old: StoredObject?, new: StoredObject?, in view: ClusterView)
 }

@@ -4,7 +4,7 @@ import Objects
 public import ReconcilerRuntimeCore
 import Synchronization
 
-/// What a component's process tells Prometheus: under Kubernetes' names where it has them
+/// The Prometheus metrics of a component process. Uses Kubernetes' metric names where they exist
 /// (component-base metrics/prometheus/workqueue, leaderelection).
 public final class ComponentMetrics: Sendable {
   private let registry = MetricsRegistry()
@@ -31,7 +31,7 @@ public final class ComponentMetrics: Sendable {
     }
   }
 
-  /// Any thread.
+  /// Renders the metrics. May be called from any thread.
   public func render(_ status: ComponentStatus, now: Instant) -> String {
     latest.withLock { $0 = Snapshot(status: status, now: now) }
     return registry.render()

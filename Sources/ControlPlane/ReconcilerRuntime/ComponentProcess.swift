@@ -7,7 +7,8 @@ public import ReconcilerRuntimeCore
 import Registry
 public import StoreClient
 
-/// Runs one `ControlComponent` on a loop and real connections. Every verb is for the loop's thread.
+/// Runs one `ControlComponent` on an event loop with real connections. All methods must be called
+/// on the loop's thread.
 public final class ComponentProcess {
   private let logger: Logger
   private let host: CoreHost<ControlComponent>
@@ -19,14 +20,15 @@ public final class ComponentProcess {
   private var onStopped: (() -> Void)?
   public let metrics: ComponentMetrics
 
-  /// The CPU time for one key. All reconcilers share a thread, and their lease expires sooner.
+  /// The CPU time limit for one key. All reconcilers share a thread, and their lease expires before
+  /// this limit.
   private static let keySecondsMax: Int32 = 10
 
-  /// Runs an errand, and hands its outcome over on the loop's thread.
+  /// Runs an external call, and delivers its outcome on the loop's thread.
   public typealias RunExternalCall = (ExternalCall, @escaping (ExternalCall.Outcome) -> Void) ->
     Void
 
-  /// `leaseFile`: where the lease of the candidates is remembered, and the last one was.
+  /// `leaseFile` stores the election lease ID across restarts.
   public init(
     _ configuration: ControlComponent.Configuration, client: StoreClient, loop: EventLoop,
     logger: Logger, leaseFile: LeaseFile? = nil, usage: UsageClient? = nil,
@@ -62,7 +64,7 @@ public final class ComponentProcess {
 
   public var status: ComponentStatus { host.core.status }
 
-  /// The page for Prometheus, of this moment.
+  /// The current metrics in Prometheus text format.
   public var metricsPage: String { metrics.render(status, now: Machine.now()) }
 
   /// The reasons for which the component is not ready.
@@ -71,13 +73,13 @@ public final class ComponentProcess {
     return unsynced.map { "the informer for \($0.collection.prefix.text) has not synced yet" }
   }
 
-  /// Begins to list, to stand for election and to act.
+  /// Starts the informers, the leader elections and the reconcilers.
   public func start() {
     host.enqueue(.start)
   }
 
-  /// Withdraws the candidates; then nothing is asked of the store any more and `body` runs, at the
-  /// latest after a request's timeout.
+  /// Leaves all elections, stops sending store requests and then calls `body`. Takes at most one
+  /// request timeout.
   public func stop(then body: @escaping () -> Void) {
     onStopped = body
     host.enqueue(.stop)

@@ -5,25 +5,25 @@ import ReconcilerKit
 public import Registry
 public import Transport
 
-/// Asks the API servers to admit steps, side by side. It dials nobody before the first step. Every
-/// verb is for the loop's thread.
+/// Sends steps to the API servers for admission, concurrently. Connects on first use. All methods
+/// must be called on the loop's thread.
 public final class DelegationClient {
-  /// The first is the one in use.
+  /// The first server is the one in use.
   private var servers: [Endpoint]
   private let client: HTTPClient
 
-  /// An API server ends a request after a minute itself, however many webhooks it asks.
+  /// An API server itself times out a request after one minute, however many webhooks it calls.
   private static let timeout = Duration.seconds(65)
 
-  /// There is at least one server. `settings` hold their authority and the client's certificate.
+  /// `servers` must not be empty. `settings` contains their CA and the client certificate.
   public init(servers: [Endpoint], settings: ChannelSettings, loop: EventLoop) {
     precondition(!servers.isEmpty, "a client needs a server")
     self.servers = servers
     client = HTTPClient(loop: loop, settings: settings)
   }
 
-  /// `completion` runs once, never within this call. A server that fails passes the step on to the
-  /// next one, which is safe because none of them writes.
+  /// `completion` is called once, asynchronously. If a server fails, the step is sent to the next
+  /// one, which is safe because admission writes nothing.
   public func admit(_ step: DelegatedStep, completion: @escaping (DelegatedStep.Outcome) -> Void) {
     var request = HTTPClient.Request("POST", DelegatedStep.path)
     request.fields = ["content-type": "application/json", "user-agent": "keelson"]

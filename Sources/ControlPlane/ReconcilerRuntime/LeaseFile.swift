@@ -1,23 +1,23 @@
 import Base
 public import Linux
 
-/// Remembers the lease of a process's candidates beyond its end, so that the next process in its
-/// place can end what a killed one left behind, rather than wait until it lapses.
+/// Persists the ID of a process's election lease, so that after a crash the next process can revoke
+/// the lease instead of waiting for it to expire.
 ///
-/// The holder locks the file as long as it lives: who gets the lock knows that the lease in it is
-/// nobody's any more. A process that only sleeps keeps its lock, and its lease.
+/// The owner locks the file while it runs, so a process that acquires the lock knows that the
+/// stored lease is unused. A suspended process keeps both its lock and its lease.
 public final class LeaseFile {
   private let file: FileDescriptor
-  /// What the last holder left; nil for none.
+  /// The lease that the previous process stored, if any.
   public let previousLease: Int64?
   /// The crash log of the processes that hold this file.
   let crashLog: CrashLog
 
-  /// Nil where another process holds it.
+  /// Returns nil if another process holds the lock.
   public init?(_ path: String) throws(Errno) {
     let file = try Files.open(path, [.read, .write, .create], mode: 0o600)
     guard try file.tryLock() else { return nil }
-    // Positive numbers of 63 bits, as the store gives them.
+    // Lease IDs are positive 63-bit numbers.
     previousLease = try Int64(file.read(Self.digits, at: 0).text, radix: 16)
     self.file = file
     crashLog = CrashLog(path: path + ".crashes")
@@ -25,10 +25,10 @@ public final class LeaseFile {
 
   private static let digits = 16
 
-  /// The file need not outlive the host: its leases do not.
+  /// Writes the lease ID without syncing, because the lease does not outlive the host.
   func save(_ lease: Int64) throws(Errno) {
     let text = String(lease, radix: 16)
-    // Always as long as before: no half of it can be read.
+    // The length is fixed, so that a write never leaves part of the previous value.
     let padding = String(repeating: "0", count: max(0, Self.digits - text.utf8.count))
     try file.write(Bytes(padding + text), at: 0)
   }

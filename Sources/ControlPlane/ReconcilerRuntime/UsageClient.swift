@@ -6,25 +6,25 @@ import Objects
 import ReconcilerKit
 public import Transport
 
-/// Asks the API servers' `metrics.k8s.io` how much pods use. It dials nobody before the first
-/// question. Every verb is for the loop's thread.
+/// Fetches the resource usage of pods from the API servers' `metrics.k8s.io`. Connects on first
+/// use. All methods must be called on the loop's thread.
 public final class UsageClient {
   private let servers: [HTTPClient.Server]
   private var idle: [HTTPClient]
-  /// Bounded by the component, which asks one question at a time for each key.
+  /// Bounded, because the component has at most one request in flight per key.
   private var waiting = Deque<(UsageRequest, (UsageResponse.Outcome) -> Void)>()
 
-  /// So many questions are under way at once, as with Kubernetes' five workers.
+  /// The maximum number of concurrent requests, matching Kubernetes' five workers.
   private static let connectionsMax = 5
   private static let timeout = Duration.seconds(10)
 
-  /// There is at least one server. `settings` hold their authority and the client's certificate.
+  /// `servers` must not be empty. `settings` contains their CA and the client certificate.
   public init(servers: [Endpoint], settings: ChannelSettings, loop: EventLoop) {
     self.servers = servers.map { .init($0) }
     idle = (0..<Self.connectionsMax).map { _ in HTTPClient(loop: loop, settings: settings) }
   }
 
-  /// `completion` runs once, never within this call.
+  /// `completion` is called once, asynchronously.
   func fetchUsage(_ query: UsageRequest, completion: @escaping (UsageResponse.Outcome) -> Void) {
     waiting.append((query, completion))
     sendNext()
@@ -61,7 +61,7 @@ public final class UsageClient {
     }
   }
 
-  /// Returns the response's body, or an object whose `message` says why there is none.
+  /// Returns the response body, or an object whose `message` describes the failure.
   private static func document(_ result: HTTPClient.Outcome) -> JSONValue {
     switch result {
     case .failure(let error): return ["message": .string("no API server is responding: \(error)")]

@@ -1,11 +1,11 @@
 public import JSON
 
-/// The store's certificate roles after an update: what this version's components need joins what an
-/// administrator has made of an earlier version's.
+/// Merges the store's certificate roles during an upgrade: adds the permissions that this version
+/// needs, and preserves an administrator's changes to the earlier version's roles.
 public struct CertificateRolesMerge {
-  /// This version's.
+  /// The default roles of this version.
   let defaults: [JSONValue]
-  /// What the earlier version gave the store.
+  /// The default roles that the earlier version installed.
   let previousDefaults: [JSONValue]
 
   public init(defaults: [JSONValue], previousDefaults: [JSONValue]) {
@@ -13,9 +13,9 @@ public struct CertificateRolesMerge {
     self.previousDefaults = previousDefaults
   }
 
-  /// This version's where nobody else has changed the present ones; else those, with the roles that
-  /// they lack, and in each role the permissions that are new. What an administrator has taken out
-  /// is not new, and stays out.
+  /// Returns this version's roles if the current ones are unmodified. Otherwise returns the current
+  /// roles, plus the missing roles and the permissions that are new in this version. Permissions
+  /// that an administrator removed stay removed.
   public func roles(replacing current: [JSONValue]) -> [JSONValue] {
     if current == previousDefaults { return defaults }
     let names = Set(current.compactMap { $0["name"]?.string })

@@ -1,64 +1,65 @@
 public import Base
 public import Objects
 
-/// How a component stands: for metrics, health and people, never for decisions.
+/// A snapshot of a component's state for metrics, health checks and users. Never used for
+/// decisions.
 public struct ComponentStatus: Equatable, Sendable {
   public var reconcilers: [ReconcilerStatus]
   public var informers: [InformerStatus]
-  /// The lease of the candidates; nil without one.
+  /// The election lease, if there is one.
   public var lease: Int64?
-  /// The newest revision that any answer of the store named.
+  /// The highest revision seen in any response from the store.
   public var storeRevision: Int64
   public var unreadableKeys: Int
   public var quarantinedKeys: Int
 
-  /// Whether the component acts or can take over.
+  /// Whether the component is active or ready to take over.
   public var isReady: Bool { informers.allSatisfy(\.isReady) }
 }
 
 public struct ReconcilerStatus: Equatable, Sendable {
   public var name: String
   public var electsLeader: Bool
-  /// Leads its election; false for one that elects nobody.
+  /// Whether this replica is the leader. False for a reconciler without leader election.
   public var isLeading: Bool
-  /// Plans and writes.
+  /// Whether this replica reconciles and writes.
   public var isActive: Bool
-  /// Keys that wait to be planned.
+  /// The number of keys in the work queue.
   public var queueDepth: Int
   public var counters: Counters
 
-  /// What happened since the start.
+  /// Totals since the process started.
   public struct Counters: Equatable, Sendable {
-    /// Keys queued.
+    /// Keys added to the work queue.
     public var adds: UInt64 = 0
-    /// Plans that failed and are tried again later.
+    /// Plans that failed and were requeued.
     public var retries: UInt64 = 0
     public var plans: UInt64 = 0
-    /// Txns that the store carried out.
+    /// Txns that the store committed.
     public var commits: UInt64 = 0
-    /// Txns refused because something compared had changed.
+    /// Txns that failed because a compared key had changed.
     public var conflicts: UInt64 = 0
-    /// Txns refused because another leads, or nobody.
+    /// Txns that failed because this replica was no longer the leader.
     public var fenceFailures: UInt64 = 0
-    /// Txns that the store refused with a status, such as no space.
+    /// Txns that the store rejected with an error, such as no space.
     public var storeErrors: UInt64 = 0
-    /// Txns whose outcome nobody knows.
+    /// Txns with an unknown outcome.
     public var unknownOutcomes: UInt64 = 0
-    /// Steps that the registry refused: admission, validation.
+    /// Steps that the registry rejected in admission or validation.
     public var rejections: UInt64 = 0
   }
 }
 
 public struct InformerStatus: Equatable, Sendable {
   public var collection: Collection
-  /// False while a cold standby leaves the collection out.
+  /// False while a cold standby does not watch the collection.
   public var isWatched: Bool
   public var hasSynced: Bool
-  /// Everything up to it is in the view.
+  /// The revision up to which the view has all changes.
   public var revision: Int64
-  /// When the store last said anything of the collection.
+  /// The time of the last message from the store for this collection.
   public var lastMessageTime: Instant?
-  /// Full lists since the start: one, and one for each compaction that was met.
+  /// The number of full lists: one at startup, and one each time the watch revision was compacted.
   public var lists: UInt64
   public var objects: Int
 

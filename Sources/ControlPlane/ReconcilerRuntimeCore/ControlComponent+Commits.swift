@@ -5,48 +5,48 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// A transaction under way.
+/// A transaction in flight.
 struct InFlightCommit: Hashable, Sendable {
   let reconciler: Int
   let term: UInt64
   let key: WorkKey
-  /// What it compares of the election; nil without a leader.
+  /// The election key that the transaction compares, or nil without leader election.
   let fence: Fence?
-  /// By operation: the informer of what it writes, where one follows it.
+  /// For each write, the index of the informer that watches its key, if any.
   let writtenInformers: [Int?]
-  /// The keys that it compares.
   let comparedKeys: [Bytes]
   let ticket: WritePipeline.Ticket
   let sentAt: Instant
 }
 
-/// The candidate's key that won, and when it was created.
+/// The lease and create revision of the leader's election key. Every write compares them.
 struct Fence: Hashable, Sendable {
   let lease: Int64
   let created: Int64
 }
 
-/// Plans, and their way into the store.
+/// Runs reconcilers, and commits their plans to the store.
 extension ControlComponent {
-  /// Etcd's bounds of one request (server/embed: max-txn-ops, max-request-bytes).
+  /// Limits on requests and plans. The request limits are etcd's (server/embed: max-txn-ops,
+  /// max-request-bytes).
   enum Limits {
     static let operationsMax = 128
     static let requestBytesMax = 1_572_864
-    /// Limits the plans in one step, so that renewals and responses do not wait.
+    /// Limits the plans per step, so that lease renewals and responses are not delayed.
     static let plansPerStepMax = 64
-    /// A plan counts once more for this many writes. Rejected writes take time, but no commit slot.
+    /// This many writes count as one more plan. Rejected writes take time, but use no commit slot.
     static let writesPerPlan = 8
 
-    /// Returns the pause after a plan that has looked at so many objects.
+    /// Returns the pause after a plan that visited this many objects.
     ///
-    /// Each pod of a large workload queues the workload's key, and each plan looks at all its pods.
-    /// A pause in proportion to that keeps the cost of such a key constant per second, and so
-    /// linear in the number of pods.
+    /// Each pod of a large workload queues the workload's key, and each plan visits all its pods. A
+    /// proportional pause keeps the cost per second of such a key constant, so the total is linear
+    /// in the number of pods.
     static func pause(afterVisiting objects: Int) -> Duration {
       objects < 200 ? .zero : min(.microseconds(objects * 50), .seconds(1))
     }
 
-    /// Returns the pause after a write that took so long; see `Reconciler.batchesChanges`.
+    /// Returns the pause after a write of this duration; see `Reconciler.batchesChanges`.
     ///
     /// A new pod takes about ten writes and watch events to become ready, so a busy cluster skips
     /// the statuses in between. The pause is short if few keys are active, because it would then
@@ -64,7 +64,7 @@ extension ControlComponent {
       for key in unsent { send(index, key) }
       runners[index].unsent = unsent.filter { runners[index][run: $0]?.steps.isEmpty == false }
     }
-    // The reconcilers take turns, and each round is completed, so that none waits for another.
+    // Reconcilers run round-robin, and each round is completed, so that none is starved.
     var isIdle = false
     while remaining > 0 && !isIdle {
       isIdle = true
@@ -78,7 +78,7 @@ extension ControlComponent {
     }
   }
 
-  /// Plans a key, starts to send the plan, and returns its number of writes.
+  /// Reconciles a key, starts sending the plan, and returns its number of steps.
   private mutating func plan(_ index: Int, _ key: WorkKey) -> Int {
     var context = PlanContext(now: now.wall, random: random.fork())
     context.manager = runners[index].fieldManager
@@ -89,7 +89,7 @@ extension ControlComponent {
     }
     context.plantedBug = configuration.plantedBug
     view.syncedRevision = runners[index].informers.map { informers[$0].revision }.min() ?? 0
-    // The index is moved, so that the plan changes it in place.
+    // The index is moved out, so that the reconciler mutates it without a copy.
     context.index = runners[index].viewIndex.take()
     visitCount.with { $0 = 0 }
     let plan = reconcile(index, key, context: &context)
@@ -121,7 +121,7 @@ extension ControlComponent {
     return runners[index].reconciler.reconcile(key, in: view, context: &context)
   }
 
-  /// Sends what may be sent of a plan; ends it where nothing is left.
+  /// Sends the steps of a plan that may be sent now, and finishes the plan if none are left.
   private mutating func send(_ index: Int, _ key: WorkKey) {
     while runners[index].inFlight < configuration.commitsMax, var run = runners[index][run: key],
       run.maySend, let step = run.steps.first
@@ -157,14 +157,14 @@ extension ControlComponent {
 
   mutating func reject(_ rejection: Rejection, in run: inout PlanRun, of index: Int) {
     runners[index].counters.rejections += 1
-    // One of many alike is enough for people to read.
+    // Only the first rejection of a plan is logged.
     if !run.hasFailed {
       log("write rejected", [["reconciler", runners[index].name], ["reason", "\(rejection)"]])
     }
     run.fail(with: rejection)
   }
 
-  /// Asks the reconciler what to write about a step that was refused; false where there is nothing.
+  /// Lets the reconciler report a rejected step. Returns false if there is nothing to write.
   private mutating func reportRejection(_ index: Int, _ key: WorkKey) -> Bool {
     guard var run = runners[index][run: key], let rejection = run.nextUnreportedRejection() else {
       return false
@@ -183,7 +183,7 @@ extension ControlComponent {
     _ step: Step, _ run: inout PlanRun, of index: Int
   ) throws(Rejection) -> ObjectTransaction {
     let registry = runners[index].registry
-    // Nobody reads a reconciler's warnings, and a long plan would gather them.
+    // Resets the admission warnings, which would otherwise accumulate unread during a long plan.
     run.context.admission = AdmissionContext()
     run.context.admission.cachedKinds = view.paramKinds.filter { kind in
       informerOfCollection[.objects(kind)].map { informers[$0].isListed } ?? false
@@ -265,14 +265,14 @@ extension ControlComponent {
     return compares
   }
 
-  // MARK: - Answers
+  // MARK: - Responses
 
   mutating func handleCommitResult(_ commit: InFlightCommit, _ result: StoreResult) {
     pipeline.complete(commit.ticket, with: result)
     let index = commit.reconciler
     let isFenced = isRejectedByFence(commit, result)
     updateCounters(result, isFenced: isFenced, for: index)
-    // What an earlier term sent is settled by its fence.
+    // A commit from an earlier term can be ignored, because its fence protects it.
     guard commit.term == runners[index].term, var run = runners[index][run: commit.key] else {
       return
     }
@@ -292,9 +292,9 @@ extension ControlComponent {
       }
       if isStandby { lastStandbyConflict = now.instant }
       run.fail()
-      // A conflict on a shared key says nothing about this plan, so it does not back off.
+      // A conflict on a shared key is not caused by this plan, so it is retried without backoff.
       if commit.ticket.isShared { run.shouldRequeue = true }
-      // Planned again with what the store has now.
+      // Retry only after the informers have caught up with the store.
       let revision = response.header?.revision ?? 0
       for informer in informers.indices where informers[informer].revision < revision {
         let prefix = informers[informer].prefix
@@ -335,14 +335,14 @@ extension ControlComponent {
     return !election.fenceHeld(in: response, lease: fence.lease, created: fence.created)
   }
 
-  /// The key is planned again only when the informers have seen these writes.
+  /// Delays the key's next plan until the informers have seen these writes.
   private func awaitWrites(_ commit: InFlightCommit, _ response: TxnResponse, in run: inout PlanRun)
   {
     if configuration.plantedBug.is(.planBeforeOwnCommit) { return }
     let revision = response.header?.revision ?? 0
     for (position, informer) in commit.writtenInformers.enumerated() {
       guard let informer, informers[informer].revision < revision else { continue }
-      // A deletion that found nothing brings no event.
+      // Deleting a missing key produces no watch event.
       if position < response.responses.count,
         case .deleteRange(let deletion)? = response.responses[position].response,
         deletion.deleted == 0
@@ -358,7 +358,7 @@ extension ControlComponent {
     beginProcessing(key, in: index)
     runners[index][run: key] = nil
     if !run.hasFailed { runners[index].saveState(run.context, for: key) }
-    // By now an informer may be there.
+    // An informer may already have reached the revision.
     let needs = run.awaitedRevisions.filter { informers[$0.informer].revision < $0.revision }
     if run.shouldRequeue { runners[index].queue.add(key) }
     runners[index].queue.finish(
@@ -367,7 +367,7 @@ extension ControlComponent {
       now: now.instant, random: &random)
   }
 
-  // MARK: - Events' lease
+  // MARK: - Event lease
 
   mutating func requestEventLease() {
     needsEventLease = true

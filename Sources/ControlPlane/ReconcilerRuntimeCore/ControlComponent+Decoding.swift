@@ -8,7 +8,7 @@ import Registry
 
 /// Decodes changes into the view, and handles values that cannot be decoded.
 extension ControlComponent {
-  /// Numerous kinds of which reconcilers mostly read the metadata.
+  /// Kinds with many objects, of which reconcilers mostly read only the metadata.
   private static let kindsAsText: Set<Kind> = [
     .configMap, .customResourceDefinition, .event, .secret,
   ]
@@ -44,14 +44,15 @@ extension ControlComponent {
     }
   }
 
-  /// Reports a bad value, and returns the object that reconcilers see in its place, if any.
+  /// Reports an invalid value, and returns the object that reconcilers see instead, if any.
   private mutating func substitute(
     for value: KeyValue, at key: StoreKey, because cause: String
   ) -> StoredObject? {
     let reason = String(decoding: cause.utf8.prefix(300), as: UTF8.self)
     let fields = [["key", value.key.text], ["reason", reason]]
     if let node = key.reportingNode {
-      // The report exists but states nothing, so API objects keep their last valid status.
+      // The report is replaced by one without a status, so API objects keep their last valid
+      // status.
       var json = JSONObject()
       json["failure"] = .string("the node's status report is invalid: \(reason)")
       if view[key]?.json != json {
@@ -111,7 +112,7 @@ extension StoredObject {
 }
 
 extension UndecodableObject {
-  /// The reason as logs, events and API errors show it.
+  /// The reason as it appears in logs, events and API errors.
   public var explanation: String {
     switch self {
     case .unknownKey: "the key is not one that the control plane uses"

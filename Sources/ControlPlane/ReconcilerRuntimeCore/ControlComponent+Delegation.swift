@@ -1,7 +1,7 @@
 import ReconcilerKit
 import Registry
 
-/// Names a step that an API server has been asked to admit.
+/// Identifies a step that was sent to an API server for admission.
 public struct DelegationTicket: Hashable, Sendable {
   fileprivate let reconciler: Int
   fileprivate let term: UInt64
@@ -9,8 +9,8 @@ public struct DelegationTicket: Hashable, Sendable {
   fileprivate let step: Step
 }
 
-/// Steps that go by an API server. Each counts as a Txn under way, so a sequential plan waits for
-/// it. It comes back as the plan's next step, and is then committed like any other.
+/// Sends steps to an API server for admission. Each counts as a Txn in flight, so a sequential plan
+/// waits for it. The admitted step becomes the plan's next step, and is committed like any other.
 extension ControlComponent {
   mutating func delegate(_ step: Step, for key: WorkKey, of index: Int) {
     runners[index].inFlight += 1
@@ -39,7 +39,7 @@ extension ControlComponent {
     case .rejected(let rejection): reject(rejection, in: &run, of: index)
     }
     runners[index][run: key] = run
-    // The end of this step of the component sends what is left, or ends the plan.
+    // At the end of this component step, `runPlans` sends the remaining steps or finishes the plan.
     if !runners[index].unsent.contains(key) { runners[index].unsent.append(key) }
   }
 }

@@ -4,7 +4,7 @@ import Informers
 import Objects
 import ReconcilerKit
 
-/// The lease of the process and the candidates under it.
+/// Leader election: the session lease of the process, and the election keys attached to it.
 extension ControlComponent {
   mutating func runElectionTimers() {
     guard runners.contains(where: \.electsLeader) else { return }
@@ -45,7 +45,7 @@ extension ControlComponent {
     if !session.renewed(lease, seconds: remainingSeconds, now: now.instant) { handleSessionLoss() }
   }
 
-  /// The candidates went with the lease.
+  /// The election keys were deleted with the lease.
   private mutating func handleSessionLoss() {
     log("lease lost; rejoining leader election", [])
     for index in runners.indices where runners[index].electsLeader {
@@ -73,7 +73,7 @@ extension ControlComponent {
     case .txn(let response) where response.succeeded:
       enterStandby(index, created: response.header?.revision ?? 0)
     case .txn(let response):
-      // An earlier attempt, whose outcome was unknown, had made the key.
+      // An earlier attempt with an unknown outcome may have created the key.
       guard case .range(let range)? = response.responses.first?.response,
         let found = range.kvs.first, found.lease == lease
       else { return scheduleCampaignRetry(index) }
@@ -99,14 +99,14 @@ extension ControlComponent {
     evaluateElection(index)
   }
 
-  // MARK: - Who leads
+  // MARK: - Determining the leader
 
   mutating func evaluateElections() {
     for index in runners.indices { evaluateElection(index) }
   }
 
-  /// Compares the own key with the candidates that the informer knows. It knows all that are older
-  /// than the own key once it has reached that key's creation.
+  /// Compares this process's election key with the candidates in the view. Once the informer has
+  /// reached the key's create revision, it has seen all older candidates.
   private mutating func evaluateElection(_ index: Int) {
     guard let candidates = informerOfCollection[.candidates], let lease = session.id,
       let election = runners[index].election
@@ -132,7 +132,7 @@ extension ControlComponent {
   }
 
   private func isOldest(_ created: Int64, of name: String) -> Bool {
-    // Without the range compare, to stand was taken for to lead.
+    // With this bug, every candidate considers itself the leader.
     if configuration.plantedBug.is(.fenceWithoutRange) { return true }
     return view.objects(in: .candidates).allSatisfy { other in
       guard case .candidate(name, _) = other.key else { return true }
@@ -140,9 +140,9 @@ extension ControlComponent {
     }
   }
 
-  // MARK: - Freshness
+  // MARK: - Catching up
 
-  /// Tells how far the store was after the election was won: what an earlier leader wrote is at or
+  /// Reads the store's revision after winning the election. All writes of earlier leaders are at or
   /// below it.
   private mutating func readStoreRevision(_ index: Int, created: Int64) {
     if configuration.plantedBug.is(.staleAfterWinning) {
@@ -166,10 +166,10 @@ extension ControlComponent {
     activateIfSynced(index)
   }
 
-  // MARK: - Giving up
+  // MARK: - Stepping down
 
-  /// A write's outcome is unknown. With the key of this creation gone, the write was carried out
-  /// before or is refused for ever; only then another key is made.
+  /// Resigns after a write with an unknown outcome. Once the election key is deleted, the write has
+  /// either been committed or can never be. Only then is a new key created.
   mutating func stepDown(_ index: Int, created: Int64) {
     log(
       "the store did not confirm a write; rejoining leader election",
@@ -198,7 +198,8 @@ extension ControlComponent {
     }
   }
 
-  /// The store refused the fence: another leads, or the key is gone.
+  /// Handles a failed fence compare: another replica is the leader, or the election key was
+  /// deleted.
   mutating func handleFenceFailure(_ index: Int, created: Int64) {
     log("write rejected: no longer the leader", [["reconciler", runners[index].name]])
     runners[index].deactivate()

@@ -5,12 +5,12 @@ import Objects
 import ReconcilerKit
 import Schemas
 
-/// Informers that come and go with the groups of custom resources.
+/// Adds and removes informers for the API groups of custom resources.
 ///
-/// A group's informer is added in the step that brings its first definition. It is at revision 0
-/// until it has listed, so no reconciler takes the group for empty before: `view.reached` says so.
+/// A group's informer is added in the step that delivers its first CRD. It stays at revision 0
+/// until it has listed, and so does `view.reached`, so no reconciler mistakes the group for empty.
 extension ControlComponent {
-  /// A definition has come, changed or gone.
+  /// Adds or removes a group's informer after a CRD was added, changed or deleted.
   mutating func updateGroupInformer(ofDefinition name: String) {
     guard let group = APITypes.group(ofDefinition: name) else { return }
     switch (informerOfCollection[.group(group)], view.types.hasDefinitions(in: group)) {

@@ -4,7 +4,7 @@ import Informers
 import Objects
 import ReconcilerKit
 
-/// Lists, watches, and the keys that follow from what they bring.
+/// Handles lists and watches, and queues the keys that the changes affect.
 extension ControlComponent {
   mutating func handleWatchDelivery(_ watch: StoreWatchID, _ delivery: StoreDelivery) {
     let isElection = informerOfCollection[.candidates].map { informers[$0].watch == watch } == true
@@ -16,7 +16,7 @@ extension ControlComponent {
     apply(delivery, of: watch)
   }
 
-  /// Whether a standby may hold events for longer. It applies them before it plans anything.
+  /// Whether a standby may keep buffering events. It applies them before it reconciles anything.
   var mayBufferEvents: Bool {
     bufferedEvents.isEmpty
       || isStandby && !bufferedEvents.isFull && now.instant < bufferedEvents.flushTime
@@ -42,7 +42,7 @@ extension ControlComponent {
 
   func isWatched(_ collection: Collection) -> Bool { !isInColdStandby || collection == .candidates }
 
-  /// Begins to follow the collections that a cold standby has left out.
+  /// Starts watching the collections that a cold standby skipped.
   mutating func leaveColdStandby() {
     let unwatched = informers.indices.filter { !isWatched(collections[$0]) }
     isInColdStandby = false
@@ -51,8 +51,8 @@ extension ControlComponent {
 
   mutating func handleListResult(_ index: Int, _ result: StoreResult) {
     let next = informers[index].handle(result, now: now.instant, random: &random)
-    // No reconciler acts before the first list is complete, so each page is decoded on arrival.
-    // To decode a large cluster in one step would take longer than the lease lasts.
+    // No reconciler runs before the first list is complete, so each page is decoded on arrival.
+    // Decoding a large cluster in one step would take longer than the lease TTL.
     if case .list = next, case .range(let page) = result, !informers[index].isListed,
       !collections[index].isGroup, collections[index] != .objects(.customResourceDefinition)
     {
@@ -61,17 +61,17 @@ extension ControlComponent {
     performInformerAction(index, next)
   }
 
-  /// Does what an informer asks for, and takes over what it has found.
+  /// Performs an informer's next action: sends its request, or applies its changes to the view.
   mutating func performInformerAction(_ index: Int, _ next: Informer.Action?) {
     switch next {
     case .list(let request): call(.range(request), for: .list(index))
     case .listed(let found):
-      // The list brings back those that still exist.
+      // The list restores the unreadable keys that still exist.
       view.unreadable = view.unreadable.filter { $0.key.collection != collections[index] }
       apply(Informer.changes(found, against: view.objects(in: collections[index])), to: index)
-      // A list does not show what came and went since the last event, such as a pod that a plan
-      // made and a user deleted. Nothing else would wake its owner.
-      // Of a new group nothing can have been missed.
+      // A list omits objects that were created and deleted since the last event, such as a pod that
+      // a plan created and a user deleted. Nothing else would requeue their owners. The first list
+      // of a new group cannot have missed anything.
       if !collections[index].isGroup || informers[index].listCount > 1 {
         for reader in readers[index] where runners[reader].isActive { queueEverything(reader) }
       }
@@ -93,7 +93,7 @@ extension ControlComponent {
 
   private func collectionName(_ index: Int) -> String { collections[index].prefix.text }
 
-  /// The informer has reached another revision.
+  /// Called when the informer has reached a new revision.
   private mutating func informerDidAdvance(_ index: Int) {
     let revision = informers[index].revision
     storeRevision = max(storeRevision, revision)
@@ -104,7 +104,7 @@ extension ControlComponent {
     }
   }
 
-  /// An informer that is behind is asked to catch up.
+  /// Asks an informer to catch up to a revision.
   mutating func requestCatchUp(_ index: Int, _ revision: Int64) {
     informers[index].requireRevision(revision)
     performInformerAction(index, informers[index].dueAction(now: now.instant))
@@ -157,13 +157,13 @@ extension ControlComponent {
         }
       }
     }
-    // It is not known which objects the unreadable one concerned.
+    // The keys that the unreadable object affected are unknown.
     if hasReplacedUnreadable {
       for reader in readers[index] where runners[reader].isActive { queueEverything(reader) }
     }
   }
 
-  /// Passes a change to a reconciler, and returns the keys that it wants to plan.
+  /// Passes a change to a reconciler, and returns the keys to reconcile.
   private mutating func notify(
     _ reader: Int, of key: StoreKey, old: StoredObject?, new: StoredObject?
   ) -> [WorkKey] {
@@ -177,23 +177,25 @@ extension ControlComponent {
     return runners[reader].reconciler.affectedKeys(old: old, new: new, in: view)
   }
 
-  /// Every copy of a reconciler without a leader may act, but one is enough: a process that leads
-  /// nothing of what it stands for gives another one time to act first.
+  /// Whether this process leads none of its elections. Reconcilers without leader election run in
+  /// every replica, but one is enough, so a standby delays them to let the leader's process write
+  /// first.
   var isStandby: Bool {
     let elections = runners.indices.lazy.compactMap { runners[$0].election }
     return !elections.isEmpty && !elections.contains(where: \.isLeading)
   }
 
-  /// How long a standby waits before it plans a key. A conflict shows that the leader is slow, not
-  /// dead. Duplicate work would slow it further, so the standby then waits longer.
+  /// How long a standby waits before it reconciles a key. A conflict shows that the leader is slow,
+  /// not dead. Duplicate work would slow it further, so the standby then waits longer.
   private var standbyDelay: Duration {
     let isLeaderBusy = lastStandbyConflict.map { now.instant < $0 + .seconds(10) } ?? false
     return configuration.standbyDelay * (isLeaderBusy ? 5 : 1)
   }
 
-  // MARK: - Beginning to act
+  // MARK: - Activation
 
-  /// A reconciler acts once its informers are listed and, for a leader, fresh.
+  /// Activates a reconciler once its informers have listed and, for a leader, have caught up with
+  /// the store.
   mutating func activateIfSynced(_ index: Int) {
     guard !runners[index].isActive else { return }
     let own = runners[index].informers
@@ -209,7 +211,8 @@ extension ControlComponent {
     let visible = viewWithoutQuarantined(for: index)
     runners[index].activate(on: visible)
     log("starting reconciler", warning: false, [["reconciler", runners[index].reconciler.name]])
-    // The store may have been away, and the nodes' renewals with it (tryUpdateNodeHealth).
+    // The store may have been unavailable, so nodes could not renew their Leases
+    // (tryUpdateNodeHealth).
     view.resetLeaseRenewals(at: now.wall)
     queueEverything(index)
   }

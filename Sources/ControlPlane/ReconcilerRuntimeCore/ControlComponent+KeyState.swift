@@ -2,17 +2,17 @@ import Base
 import Informers
 import ReconcilerKit
 
-/// Names the key whose plan waits for usage or for an errand.
+/// Identifies a key that waits for a usage response or an external call.
 public struct PlanTicket: Hashable, Sendable {
   fileprivate let reconciler: Int
   fileprivate let term: UInt64
   fileprivate let key: WorkKey
 }
 
-/// Everything that is carried from one plan of a key to the next, outside of the store.
+/// The in-memory state that is carried from one plan of a key to the next.
 struct WorkKeyState: Sendable {
   var savedState: (any Sendable)?
-  /// The question that is under way; a key has one at most.
+  /// The usage request in flight. A key has at most one.
   var usageRequest: UsageRequest?
   var usageResponse: UsageResponse?
   var hasExternalCallInFlight = false
@@ -24,7 +24,7 @@ struct WorkKeyState: Sendable {
   }
 }
 
-/// Questions for usage, errands, and the memory of keys.
+/// Handles usage requests, external calls and the saved state of keys.
 extension ControlComponent {
   mutating func requestUsage(_ usageRequest: UsageRequest, for key: WorkKey, of index: Int) {
     guard runners[index].keyStates[key]?.usageRequest == nil else { return }
@@ -62,7 +62,8 @@ extension ControlComponent {
 }
 
 extension ReconcilerRunner {
-  /// Keeps the memory of a plan that was carried out, and drops the answer that it was given.
+  /// Stores the saved state of an executed plan, and drops the responses that the plan has
+  /// consumed.
   mutating func saveState(_ context: PlanContext, for key: WorkKey) {
     guard context.savedState != nil || !keyStates.isEmpty else { return }
     var keyState = keyStates[key] ?? WorkKeyState()

@@ -6,36 +6,37 @@ import Objects
 public import ReconcilerKit
 public import Registry
 
-/// One component minus its sockets: informers, work queues, elections, the fence and the commits of
-/// the reconcilers that it hosts, as a value.
+/// The state machine of a control plane component, without I/O: the informers, work queues, leader
+/// elections and fenced commits of its reconcilers.
 ///
-///     delivered --> informers --> view --> keys --> queue --> reconcile --> steps --> fenced Txns
-///     answered  --> election, freshness, commits ----------------^
+///     watch events --> informers --> view --> keys --> queue --> reconcile --> steps --> fenced Txns
+///     responses    --> election, catch-up, commits -----------------^
 ///
-/// `ReconcilerRuntime` runs it on real connections, the simulator on simulated ones.
+/// `ReconcilerRuntime` runs it with real connections, and the simulator with simulated ones.
 public struct ControlComponent: Core, Sendable {
   public struct Configuration: Sendable {
-    /// Who stands for election, as candidates' values name it: `controller-manager-17`.
+    /// The identity of this process in leader elections, such as `controller-manager-17`.
     public var identity: String
     public var reconcilers: [any Reconciler]
-    /// Seeds the names and uids of what is created.
+    /// The seed for the names and uids of new objects.
     public var entropy: UInt64
-    /// Without a renewal for this long the store drops the component's candidates.
+    /// The TTL of the election lease. Without a renewal, the store then deletes the election keys.
     public var leaseSeconds: Int64 = 10
-    /// What a process that is known to be dead stood under, and that nobody else ever will: ended
-    /// at the start, so that others need not wait until it lapses.
+    /// The lease of a previous process that is known to be dead. It is revoked at startup, so that
+    /// other candidates need not wait for it to expire.
     public var previousLease: Int64?
-    /// transactions under way at once of one reconciler, for plans whose steps are independent.
+    /// The maximum number of transactions in flight per reconciler.
     public var commitsMax = 64
-    /// How much later than the leader's process a standby plans what elects nobody: long enough
-    /// that it then finds it done, short beside a lease.
+    /// How long a standby delays reconcilers without leader election: long enough for the leader's
+    /// process to finish the work, but short compared to the lease TTL.
     public var standbyDelay = Duration.seconds(1)
     /// Whether the process watches only the elections until it wins one. It then costs almost
     /// nothing as a standby, but must list all objects before it can take over.
     public var isColdStandby = false
-    /// New pods run as service accounts that are there, see `ObjectRegistry`.
+    /// Whether new pods must use an existing service account; see `ObjectRegistry`.
     public var hasServiceAccounts = false
-    /// Writes are shown to the cluster's webhooks and policies, see `ObjectRegistry`.
+    /// Whether writes pass through the cluster's admission webhooks and policies; see
+    /// `ObjectRegistry`.
     public var hasAdmissionRules = false
     /// Receives the reconciler and key that are being processed.
     public var crashContext: CrashContext?
@@ -51,35 +52,37 @@ public struct ControlComponent: Core, Sendable {
   }
 
   public enum Event: CoreEvent, Sendable {
-    /// First and once.
+    /// The first event. Sent once.
     case start
     case store(StoreEvent)
     case usage(PlanTicket, UsageResponse.Outcome)
     case externalCallFinished(PlanTicket, ExternalCall.Outcome)
     case admitted(DelegationTicket, DelegatedStep.Outcome)
     case tick
-    /// The process is asked to end: candidates are withdrawn, so that a standby acts at once.
+    /// Requests a shutdown. The process leaves its elections, so that a standby takes over
+    /// immediately.
     case stop
   }
 
   public enum Effect: Hashable, Sendable {
     case store(StoreEffect)
-    /// Keep the lease for the next process in this one's place, before anybody stands under it.
+    /// Persist the lease ID for the next process. Emitted before any election key uses the lease.
     case saveLease(Int64)
-    /// Answered exactly once, by `usage`.
+    /// The runtime responds exactly once, with `usage`.
     case requestUsage(PlanTicket, UsageRequest)
-    /// Answered exactly once, by `errandEnded`.
+    /// The runtime responds exactly once, with `externalCallFinished`.
     case runExternalCall(PlanTicket, ExternalCall)
-    /// An API server is to admit the step. This is answered exactly once, by `admitted`.
+    /// Send the step to an API server for admission. The runtime responds exactly once, with
+    /// `admitted`.
     case delegate(DelegationTicket, DelegatedStep)
-    /// A `tick` is wanted, at this time at the latest.
+    /// Deliver a `tick` no later than this time.
     case wake(at: Instant)
     case note(LogMessage)
-    /// After `stop`: nothing is left to do.
+    /// The shutdown that `stop` requested is complete.
     case stopped
   }
 
-  /// What one answer of the store is for.
+  /// The purpose of a store call, which determines how its response is handled.
   enum CallPurpose: Hashable, Sendable {
     case list(Int)
     case leaseGrant
@@ -101,7 +104,7 @@ public struct ControlComponent: Core, Sendable {
   let configuration: Configuration
   var lifecycle = Lifecycle.notStarted
   var view = ClusterView()
-  /// The objects that the current plan has looked at.
+  /// The number of objects that the current plan has visited.
   let visitCount = Guarded(0)
   /// Whether the process is a cold standby that has not won an election yet.
   var isInColdStandby: Bool
@@ -110,34 +113,34 @@ public struct ControlComponent: Core, Sendable {
   var lastStandbyConflict: Instant?
   /// The subtrees that the view's objects share.
   var subtrees = SharedSubtrees.forAPIObjects
-  /// The collections that reconcilers or admission read; `informers` has one for each, in order.
-  /// Those of custom groups come last, and follow the definitions.
+  /// The collections that reconcilers or admission read, parallel to `informers`. Those of custom
+  /// groups come last, and change with the CRDs.
   var collections: [Collection]
   var informers: [Informer]
-  /// In the order of the configuration.
+  /// One runner per reconciler, in configuration order.
   var runners: [ReconcilerRunner]
-  /// By informer: the reconcilers that read it.
+  /// For each informer, the indexes of the reconcilers that read it.
   var readers: [[Int]]
   var informerOfCollection: [Collection: Int]
-  /// The informers at these places were of groups that are gone, and wait for new ones.
+  /// The indexes of informers whose groups were deleted, available for reuse.
   var freeInformers: [Int] = []
   var session: SessionLease
   var eventLease = EventLease()
   var pipeline = WritePipeline()
   var quarantine: Quarantine
   var warnings: [PendingWarning] = []
-  /// A step waits for a lease for its event.
+  /// Whether a step is waiting for an event lease.
   var needsEventLease = false
   var pendingCalls: [StoreCallID: CallPurpose] = [:]
   var random: PRNG
-  /// The moment of the step under way.
+  /// The time of the current step.
   var now = Moment(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
   var storeRevision: Int64 = 0
   private var lastID: UInt64 = 0
   private var wakeAt: Instant?
   private var pendingEffects: [Effect] = []
 
-  /// Two reconcilers of one name are a programmer error.
+  /// Reconciler names must be unique.
   public init(_ configuration: Configuration) {
     let reconcilers = configuration.reconcilers
     precondition(
@@ -177,9 +180,9 @@ public struct ControlComponent: Core, Sendable {
 
   // MARK: - Steps
 
-  /// Takes what happened at once, in order, and plans after all of it.
+  /// Handles a batch of events in order, and then runs the reconcilers.
   ///
-  /// The order of `effects` matters: carry them out one after the other.
+  /// The caller must perform `effects` in order.
   public mutating func step(
     _ events: [Event], at moment: Moment, into effects: inout [Effect]
   ) {
@@ -213,7 +216,7 @@ public struct ControlComponent: Core, Sendable {
     case (.running, .admitted(let ticket, let outcome)): handleAdmissionResult(ticket, outcome)
     case (.running, .stop): stop()
     case (.notStarted, .stop), (.stopping, .stop): finishStop()
-    // The step's end asks for the next wake, if anything is still awaited.
+    // The end of the step schedules the next wakeup, if one is needed.
     case (.running, .tick): wakeAt = nil
     case (_, .tick), (_, .start), (_, .usage), (_, .externalCallFinished), (_, .admitted),
       (.notStarted, .store),
@@ -226,7 +229,7 @@ public struct ControlComponent: Core, Sendable {
 
   private mutating func start() {
     lifecycle = .running
-    // What the dead process had under way is carried out before that or refused by its fence.
+    // Any write that the dead process had in flight commits before the revoke, or fails its fence.
     if let lease = configuration.previousLease {
       call(.leaseRevoke(id: lease), for: .previousLease)
     }
@@ -246,7 +249,7 @@ public struct ControlComponent: Core, Sendable {
     case .list(let index): handleListResult(index, result)
     case .leaseGrant: handleSessionGrant(result)
     case .leaseKeepAlive(let lease): handleSessionRenewal(lease, result)
-    // Gone, or gone already; where nobody answers, it lapses.
+    // The result does not matter: if the revoke fails, the lease expires.
     case .leaseRevoke, .previousLease: break
     case .campaign(let index, let lease): handleCampaignResult(index, lease: lease, result)
     case .storeRevision(let index, let created):
@@ -269,10 +272,10 @@ public struct ControlComponent: Core, Sendable {
     storeRevision = max(storeRevision, header?.revision ?? 0)
   }
 
-  // MARK: - The end
+  // MARK: - Shutdown
 
-  /// The candidates go with their lease, so that a standby acts at once. A transaction under way is
-  /// carried out before that or refused by its fence.
+  /// Revokes the lease, which deletes the election keys, so that a standby takes over immediately.
+  /// A transaction in flight commits before the revoke, or fails its fence.
   private mutating func stop() {
     for watch in informers.compactMap(\.watch) { emit(.store(.cancelWatch(watch))) }
     for index in runners.indices { runners[index].shutDown() }
@@ -322,7 +325,7 @@ public struct ControlComponent: Core, Sendable {
     for index in runners.indices { runners[index].queue.runTimers(now.instant) }
   }
 
-  /// The earliest time at which something is due, where no earlier wake was asked for.
+  /// Requests a wakeup for the earliest deadline, unless an earlier one is already scheduled.
   private mutating func scheduleWakeup() {
     guard lifecycle == .running else { return }
     var due: [Instant] = informers.compactMap(\.nextDue)

@@ -1,33 +1,35 @@
 import Base
 import Informers
 
-/// One reconciler's stand in its election.
+/// The state of one reconciler in its leader election.
 ///
-///     waiting --lease--> campaigning --Txn--> standing --oldest--> reading --read--> catchingUp
-///        ^                    ^                  ^ key gone: campaign anew          informers |
-///        |                    |                  |                                            v
-///        +-- lease gone       +---deleted--- resigning <--outcome unknown--------------- acting
+///     waiting --lease--> campaigning --Txn--> standby --oldest--> reading --read--> catchingUp
+///        ^                    ^                  ^ key deleted: campaign again       informers |
+///        |                    |                  |                                             v
+///        +-- lease lost       +---deleted--- resigning <--outcome unknown---------------- active
 enum ElectionState: Equatable, Sendable {
-  /// Without a lease (nil), or after a failure until then.
+  /// Waiting for a lease (`until` is nil), or backing off after a failure.
   case waiting(until: Instant?)
-  /// The Txn that creates the candidate's key is under way.
+  /// The Txn that creates the candidate's key is in flight.
   case campaigning
-  /// The key was created at this revision; an older candidate leads, or the informer is behind.
+  /// The key was created at this revision. An older candidate is the leader, or the informer is
+  /// behind.
   case standby(Int64)
-  /// Leads; a linearizable read will tell how far the store is.
+  /// Elected, and fetching the store's current revision with a linearizable read.
   case reading(Int64, retryAt: Instant?)
-  /// Leads; the informers are not yet where the store was when it won.
+  /// Elected, and waiting for the informers to reach the store's revision at the time of the
+  /// election.
   case catchingUp(Int64, until: Int64)
   case active(Int64)
-  /// A write's outcome is unknown: the key of this creation is being deleted.
+  /// The outcome of a write is unknown, so the key with this create revision is being deleted.
   case resigning(Int64, retryAt: Instant?)
 
-  /// The create revision that the fence of a Txn compares; nil where nothing may be written.
+  /// The create revision that each Txn's fence compares, or nil if writing is not allowed.
   var fence: Int64? {
     if case .active(let created) = self { created } else { nil }
   }
 
-  /// Whether it leads, as far as it knows.
+  /// Whether this replica believes that it is the leader.
   var isLeading: Bool {
     switch self {
     case .reading, .catchingUp, .active: true

@@ -1,10 +1,10 @@
 public import Base
 public import EtcdAPI
 
-/// The lease under which Events are written, so that they go after an hour.
+/// The lease that Events are attached to, so that they expire after one hour.
 ///
-/// Shared by many, as kube-apiserver does it (storage/etcd3 lease_manager.go): a new one after a
-/// minute or a thousand objects, each granted for a minute more than the hour.
+/// As in kube-apiserver (storage/etcd3 lease_manager.go), a lease is reused for one minute or 1000
+/// objects, and its TTL is one hour plus that minute.
 public struct EventLease: Sendable {
   public static let eventTTLSeconds: Int64 = 3600
   public static let reuseSeconds: Int64 = 60
@@ -25,7 +25,8 @@ public struct EventLease: Sendable {
     if case .none(let notBefore) = phase { notBefore } else { nil }
   }
 
-  /// The lease for one more event; nil: none is ready, and `grantRequest` gets one.
+  /// Returns the lease for one more Event, or nil if a new one must be requested with
+  /// `grantRequest`.
   public mutating func use(now: Instant) -> Int64? {
     guard case .held(let id, let until, let remaining) = phase else { return nil }
     guard remaining > 0, now < until else {
@@ -36,7 +37,7 @@ public struct EventLease: Sendable {
     return id
   }
 
-  /// Asked when an event waits.
+  /// Returns the call that grants a new lease, if one is needed and no backoff applies.
   public mutating func grantRequest(now: Instant) -> StoreCall? {
     guard case .none(let notBefore) = phase else { return nil }
     if let notBefore, now < notBefore { return nil }
@@ -55,7 +56,8 @@ public struct EventLease: Sendable {
       notBefore: now + Backoff.ofCalls.delay(afterFailures: failures, random: &random))
   }
 
-  /// The store knows no such lease: an administrator revoked it, or the process slept past its end.
+  /// Discards a lease that the store no longer has, because it was revoked or expired while the
+  /// process was suspended.
   public mutating func lost() {
     if case .held = phase { phase = .none(notBefore: nil) }
   }

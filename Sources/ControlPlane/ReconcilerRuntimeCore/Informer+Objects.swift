@@ -4,7 +4,8 @@ public import Informers
 public import Objects
 
 extension Informer {
-  /// What a list tells of a view: in the order of the keys, the changed, the new and the gone.
+  /// Returns the additions, updates and deletions between the known objects and a list result, in
+  /// key order.
   public static func changes(
     _ found: [KeyValue], against known: ArraySlice<StoredObject>
   ) -> [Change] {

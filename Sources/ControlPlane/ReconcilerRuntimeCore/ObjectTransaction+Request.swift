@@ -3,7 +3,8 @@ import Objects
 public import ReconcilerKit
 
 extension ObjectTransaction {
-  /// The Txn as the store takes it, without a fence. Events go with `eventLease`; 0: with none.
+  /// Returns the Txn request, without a fence. Events are attached to `eventLease`, or to no lease
+  /// if it is 0.
   public func request(eventLease: Int64) -> TxnRequest {
     var request = TxnRequest()
     request.compare = compares.map { expected in

@@ -3,9 +3,9 @@ import EtcdAPI
 import Informers
 import ReconcilerKit
 
-/// A plan on its way into the store.
+/// The execution state of a plan while its steps are committed.
 struct PlanRun: Sendable {
-  /// Not sent yet.
+  /// The steps that have not been sent yet.
   var steps: ArraySlice<Step>
   private(set) var order: Plan.Order
   let requeueAfter: Duration?
@@ -14,12 +14,13 @@ struct PlanRun: Sendable {
   var pause = Duration.zero
   var inFlight = 0
   var hasFailed = false
-  /// The registry refused a step, and the reconciler is still to say so.
+  /// The first rejection by the registry, which the reconciler has yet to report.
   private var rejection: Rejection?
   private var isRejectionReported = false
-  /// The plan awaits a revision: once its needs are met, the key is planned once more.
+  /// Whether the key is reconciled again once the informers have reached `awaitedRevisions`.
   var shouldRequeue = false
-  /// What the informers must have seen before the key is planned again; one per informer.
+  /// The revisions that the informers must reach before the key is reconciled again. At most one
+  /// per informer.
   private(set) var awaitedRevisions: [WorkQueue<WorkKey>.RequiredRevision] = []
 
   init(_ plan: Plan, context: PlanContext) {
@@ -48,32 +49,32 @@ struct PlanRun: Sendable {
     }
   }
 
-  /// A step was not carried out for a reason that concerns this step alone.
+  /// Records a failure that only affects one step. A sequential plan stops.
   mutating func fail() {
     hasFailed = true
     if order == .sequential { steps = [] }
   }
 
-  /// The registry refused a step.
+  /// Records that the registry rejected a step.
   mutating func fail(with rejection: Rejection) {
     self.rejection = self.rejection ?? rejection
     fail()
   }
 
-  /// The first rejection, once and when nothing else is left to do.
+  /// Returns the first rejection once, after all steps have finished.
   mutating func nextUnreportedRejection() -> Rejection? {
     guard isFinished, !isRejectionReported, let rejection else { return nil }
     isRejectionReported = true
     return rejection
   }
 
-  /// What says why comes after all else.
+  /// Continues with the plan that reports the rejection.
   mutating func reportRejection(with plan: Plan) {
     steps = plan.steps[...]
     order = plan.order
   }
 
-  /// The store takes nothing now: the rest would fare no better.
+  /// Drops the remaining steps, because the store is currently not accepting writes.
   mutating func abort() {
     hasFailed = true
     isRejectionReported = true

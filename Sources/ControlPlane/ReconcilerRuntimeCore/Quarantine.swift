@@ -5,7 +5,7 @@ import ReconcilerKit
 /// The keys that have crashed a reconciler twice. The reconciler skips such a key for as long as it
 /// has the revision of the last crash.
 struct Quarantine: Sendable {
-  /// The name under which decoding a key is recorded, since that belongs to no reconciler.
+  /// The name under which a crash during decoding is recorded, since no reconciler is involved.
   static let informer = "informer"
   /// A key without an object has no revision that could change, so it is retried after this time.
   static let retryDelay = Duration.seconds(300)

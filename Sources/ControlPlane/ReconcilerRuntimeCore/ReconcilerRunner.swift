@@ -6,29 +6,29 @@ import ReconcilerKit
 import Registry
 import Schemas
 
-/// One reconciler of a component, with its queue and what it has under way.
+/// The runtime state of one reconciler: its work queue, leader election and plans in progress.
 struct ReconcilerRunner: Sendable {
   let reconciler: any Reconciler
-  /// Lowers its steps, in its own name.
+  /// Converts the reconciler's steps to transactions, with the reconciler as the writer.
   var registry: ObjectRegistry
-  /// The name under which the cluster history shows its writes.
+  /// The client name that the cluster history shows for the reconciler's writes.
   let client: Bytes
-  /// Those that must be fresh for it: what it reads, what admission reads, the candidates.
+  /// The informers that must be in sync: those of the reconciler, of admission and of the election.
   var informers: [Int]
   var queue: WorkQueue<WorkKey>
-  /// nil for one that elects nobody.
+  /// Nil for a reconciler without leader election.
   var election: ElectionState?
-  /// Plans and writes.
+  /// Whether the reconciler currently runs and writes.
   private(set) var isActive = false
-  /// Raised when it ceases to act: what was sent before is nothing to it any more.
+  /// Incremented on each deactivation, so that responses to earlier requests are ignored.
   private(set) var term: UInt64 = 0
   private var runs: [WorkKey: PlanRun] = [:]
-  /// The keys of runs with steps that are not sent yet, in the order of their plans.
+  /// The keys whose plans have unsent steps, in planning order.
   var unsent: [WorkKey] = []
   var keyStates: [WorkKey: WorkKeyState] = [:]
-  /// The reconciler's own index of the view, while it acts.
+  /// The reconciler's own index of the view, while it is active.
   var viewIndex: (any ViewIndex)?
-  /// Quarantined objects that `keys` and the index have not been given.
+  /// Quarantined objects that have not been passed to the reconciler or its index.
   var withheldKeys: Set<StoreKey> = []
   var inFlight = 0
   var counters = ReconcilerStatus.Counters()
@@ -54,7 +54,7 @@ struct ReconcilerRunner: Sendable {
     FieldManager(name: reconciler.fieldManager, operation: .update, apiVersion: "")
   }
 
-  /// Whether a key may be planned now, with so many transactions under way at most.
+  /// Whether a key is queued and fewer than `commitsMax` transactions are in flight.
   func mayPlan(commitsMax: Int) -> Bool { isActive && queue.depth > 0 && inFlight < commitsMax }
 
   /// Whether no key is ready or due, and no write is in flight.
@@ -62,15 +62,15 @@ struct ReconcilerRunner: Sendable {
     queue.depth == 0 && inFlight == 0 && queue.nextDue.map { $0 > now } ?? true
   }
 
-  // Each step asks every reconciler these two. They work in place: a look from outside would copy
-  // the whole value.
+  // Each step calls these two methods for every reconciler. They mutate in place, because access
+  // from outside would copy the whole value.
 
-  /// Takes the next key to plan; nil if there is none, or if `mayPlan` says no.
+  /// Removes and returns the next key, or nil if there is none or `mayPlan` is false.
   mutating func dequeueKey(commitsMax: Int) -> WorkKey? {
     mayPlan(commitsMax: commitsMax) ? queue.dequeue() : nil
   }
 
-  /// Takes the keys of the runs that had unsent steps when they were last looked at.
+  /// Removes and returns the keys whose plans had unsent steps when last checked.
   mutating func drainUnsent() -> [WorkKey] {
     defer { if !unsent.isEmpty { unsent = [] } }
     return unsent
@@ -81,7 +81,7 @@ struct ReconcilerRunner: Sendable {
     viewIndex = reconciler.makeIndex(of: view)
   }
 
-  /// Drops keys and plans; what is under way will be answered to nobody.
+  /// Drops all queued keys and plans. Responses to requests in flight are ignored.
   mutating func deactivate() {
     isActive = false
     term += 1
@@ -93,7 +93,7 @@ struct ReconcilerRunner: Sendable {
     inFlight = 0
   }
 
-  /// The process ends.
+  /// Called when the process stops.
   mutating func shutDown() {
     deactivate()
     if election != nil { election = .waiting(until: nil) }

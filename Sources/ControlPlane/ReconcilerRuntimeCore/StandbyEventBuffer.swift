@@ -6,7 +6,7 @@ import EtcdAPI
 /// An object is written several times within a second of its creation. Reconcilers need only its
 /// latest version, so a standby saves most of its decoding by applying events in batches.
 struct StandbyEventBuffer: Sendable {
-  /// Events are held until this time. The first event after a quiet period is not delayed.
+  /// Events are buffered until this time. The first event after an idle period is not delayed.
   var flushTime = Instant(nanoseconds: 0)
   private var batches: [(watch: StoreWatchID, revision: Int64, events: [Event])] = []
   private var count = 0

@@ -5,18 +5,18 @@ public import Objects
 
 /// The reason why a key or its value cannot be decoded.
 public enum UndecodableObject: Error, Equatable, Sendable {
-  /// The control plane knows no such key.
+  /// The key is not one that the control plane uses.
   case unknownKey
   case notJSON(JSONError.Reason, line: Int, column: Int)
-  /// A text, a number, an array.
+  /// The value is valid JSON, but not an object.
   case notAnObject
   /// The metadata does not identify the object that the key names.
   case wrongIdentity
 }
 
 extension StoredObject {
-  /// Reads a key and its value as the store gives them. The value of a heartbeat or a candidate
-  /// says nothing: their keys do. `keepsText`: a copy of the value stays with the object.
+  /// Decodes a key-value pair from the store. The values of heartbeat and candidate keys are
+  /// ignored. With `keepsText`, the object retains a copy of the encoded value.
   public convenience init(
     decoding kv: KeyValue, keepsText: Bool = false
   ) throws(UndecodableObject) {
@@ -24,8 +24,8 @@ extension StoredObject {
     try self.init(decoding: kv, keepsText: keepsText, sharing: &unshared)
   }
 
-  /// As `init(decoding:)`; what `subtrees` has of the value already is held once. Objects of the
-  /// kinds `asText` hold no tree.
+  /// Like `init(decoding:)`, but shares the subtrees that are already in `subtrees`. Objects of the
+  /// kinds in `asText` retain only their text, not a parsed tree.
   public convenience init(
     decoding kv: KeyValue, keepsText: Bool = false, asText kinds: Set<Kind> = [],
     sharing subtrees: inout SharedSubtrees
@@ -39,9 +39,9 @@ extension StoredObject {
       value: keepsValue ? Bytes(kv.value.array) : nil, retainsTree: !isTextOnly)
   }
 
-  /// Makes an object of a key and its value without parsing the JSON yet: that happens when its
-  /// content is first asked for, so that a long list costs little. Text that `JSONOutline` does not
-  /// take is parsed at once, so that an error is thrown here. The object keeps its text.
+  /// Creates an object whose JSON is parsed on first access, which makes long lists cheap. Text
+  /// that `JSONOutline` does not accept is parsed immediately, so that errors are thrown here. The
+  /// object retains its text.
   public static func decodingLazily(
     _ kv: KeyValue, asText kinds: Set<Kind> = [], sharing subtrees: Guarded<SharedSubtrees>
   ) throws(UndecodableObject) -> StoredObject {
@@ -56,12 +56,14 @@ extension StoredObject {
     }
   }
 
-  /// A long text is mostly one long string of the tree's, and slow to read again.
+  /// Longer values mostly consist of one long string, so they save little memory and are slow to
+  /// parse again.
   private static let textBytesMax = 2048
 
   private static func isTextOnly(_ key: StoreKey, _ value: Bytes, _ kinds: Set<Kind>) -> Bool {
     guard case .object(let object) = key else { return false }
-    // A definition's tree is ten times its text, and `APITypes` keeps what is asked of it.
+    // A CRD's tree is ten times the size of its text, and `APITypes` caches the parts that are
+    // used.
     return (value.count <= textBytesMax || object.kind == .customResourceDefinition)
       && kinds.contains(object.kind)
   }
@@ -72,9 +74,9 @@ extension StoredObject {
     switch key {
     case .heartbeat, .candidate, .record: return JSONObject()
     case .grant:
-      // One that an administrator made may hold anything, and is a grant all the same.
+      // A grant that an administrator created may have any value, and is still valid.
       return (try? JSONValue(parsing: kv.value).object) ?? JSONObject()
-    // The registry writes an object without members as no bytes.
+    // The registry encodes an empty object as an empty value.
     case .desiredPod, .actualPod, .actualNode, .actualProxy, .actualBalancer, .desiredIngress,
       .actualIngress, .desiredVolume, .actualVolume, .allocation, .drain, .policy, .balancer:
       if kv.value.isEmpty { return JSONObject() }

@@ -39,7 +39,7 @@ public struct WritePipeline: Sendable {
 
   /// Other processes cannot update a key while a chain continues, so it ends after this many.
   private static let roundTripsMax = 16
-  /// Compared values must not take a request over the store's size limit.
+  /// Compared values must not push a request over the store's size limit.
   private static let requestBytesMax = 1 << 20
 
   private var chains: [StoreKey: Chain] = [:]

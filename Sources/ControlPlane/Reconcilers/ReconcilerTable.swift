@@ -2,14 +2,16 @@ public import Objects
 public import ReconcilerKit
 public import Registry
 
-/// Every reconciler by its name: what `--only` names and what a simulation starts.
+/// The list of all built-in reconcilers, from which `--only` and the simulator select by name.
 public enum ReconcilerTable {
-  /// Those of `keelson controller-manager`, in the order in which they are listed to users.
+  /// Returns the reconcilers of `keelson controller-manager`, in the order in which they are listed
+  /// to users.
   ///
-  /// Garbage is collected and namespaces are emptied of `kinds`: a simulation that has few kinds
-  /// need not follow them all, and is spared the reconcilers of kinds that it lacks.
+  /// Garbage collection and namespace deletion cover `kinds`. A simulation with few kinds watches
+  /// only those, and omits the reconcilers that need others.
   ///
-  /// `apiServers`: what the cluster is told of them. `hasDNS`: the nodes run name servers.
+  /// `apiServers` is the information to publish about the API servers. `hasDNS` is whether the
+  /// nodes run DNS servers.
   public static func controllerManager(
     of kinds: [Kind] = Kind.all, apiServers: APIServerInfo = APIServerInfo(),
     hasDNS: Bool = false, serviceRanges: ServiceRanges = ServiceRanges(),
@@ -81,7 +83,7 @@ public enum ReconcilerTable {
     return reconcilers.filter { !$0.collections.contains(where: others.contains) }
   }
 
-  /// Those of `keelson scheduler`.
+  /// Returns the reconcilers of `keelson scheduler`.
   public static func scheduler(_ configuration: SchedulerConfiguration = .init())
     -> [any Reconciler]
   {

@@ -3,8 +3,8 @@ public import Objects
 public import ReconcilerKit
 import Schemas
 
-/// Refuses to delete an object that has the annotation `keelson.dev/protected`, and the namespace
-/// or the CustomResourceDefinition of such an object.
+/// Rejects the deletion of an object that has the annotation `keelson.dev/protected`, and of its
+/// namespace or CustomResourceDefinition.
 public enum DeletionProtection {
   public static let annotation = "keelson.dev/protected"
 

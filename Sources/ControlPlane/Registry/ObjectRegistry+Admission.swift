@@ -4,27 +4,27 @@ import ObjectRules
 import Objects
 public import ReconcilerKit
 
-/// Shows the registry's writes to webhooks and policies.
+/// Passes the registry's writes to admission webhooks and policies.
 extension ObjectRegistry {
-  /// One write of one object, as its steps of admission know it.
+  /// One write of one object, as seen by admission.
   struct WriteAttempt {
     let operation: AdmissionRequest.Operation
     let kind: Kind
     var old: StoredObject?
     var subresource = ""
-    /// These are the options of a writer that is no client of an API server.
+    /// The operation's options, for a writer that is not an API client.
     var options = JSONObject()
   }
 
-  /// Lets the mutating policies and webhooks change the object. See `AdmissionChain.mutate` for the
-  /// two edits. Returns whether they have changed it.
+  /// Runs the mutating policies and webhooks, and returns whether they changed the object. See
+  /// `AdmissionChain.mutate` for the two edit closures.
   @discardableResult
   func mutate(
     _ object: inout JSONObject, _ attempt: WriteAttempt, in view: ClusterView,
     _ context: AdmissionContext, notes: inout AdmissionNotes, applyDefaults: AdmissionChain.Edit,
     readmit: AdmissionChain.Edit = { _ in }
   ) throws(Rejection) -> Bool {
-    // Patches rely on the members that Go always writes, such as an empty `status`.
+    // Patches rely on the fields that Go always encodes, such as an empty `status`.
     guard view.admission.mutates,
       var chain = chain(attempt, object.inSerializedForm(of: attempt.kind), in: view, context)
     else { return false }
@@ -40,7 +40,7 @@ extension ObjectRegistry {
     return true
   }
 
-  /// Asks Pod Security, policies and validating webhooks about the object as it is to be stored.
+  /// Validates the final object with Pod Security, the policies and the validating webhooks.
   func validate(
     _ object: JSONObject, _ attempt: WriteAttempt, in view: ClusterView,
     _ context: AdmissionContext,
@@ -57,8 +57,8 @@ extension ObjectRegistry {
     try chain(attempt, object, in: view, context)?.validate(notes: &notes)
   }
 
-  /// Shows a reconciler's binding as the Binding that a client would post. Returns the node that
-  /// the webhooks leave in it.
+  /// Admits a reconciler's binding as the Binding that a client would post. Returns the target node
+  /// after mutation.
   func admitBinding(
     of pod: StoredObject, to node: String, in view: ClusterView, _ context: AdmissionContext,
     _ notes: inout AdmissionNotes
@@ -81,7 +81,7 @@ extension ObjectRegistry {
     return name
   }
 
-  /// Shows a deletion to webhooks and policies.
+  /// Passes a deletion to webhooks and policies.
   func admitDeletion(
     of object: StoredObject, _ options: DeleteOptions, in view: ClusterView,
     _ context: AdmissionContext, _ notes: inout AdmissionNotes
@@ -94,7 +94,7 @@ extension ObjectRegistry {
     _ = try chain?.admitDocument(notes: &notes)
   }
 
-  /// Returns nil if nobody has to be asked. `object` is nil for a deletion.
+  /// Returns the admission chain, or nil if no admission applies. `object` is nil for a deletion.
   func chain(
     _ attempt: WriteAttempt, _ object: JSONObject?, as documentKind: Kind? = nil,
     in view: ClusterView,
@@ -119,7 +119,7 @@ extension ObjectRegistry {
     return chain
   }
 
-  /// The key of a custom object tells neither its version nor its kind's name.
+  /// Returns the full kind. The key of a custom object has neither its version nor its kind name.
   private static func resource(_ kind: Kind, of object: JSONObject) -> Kind {
     guard kind.isCustom else { return kind }
     let version = (object["apiVersion"]?.string ?? "").split(byte: "/").last ?? ""
@@ -128,8 +128,8 @@ extension ObjectRegistry {
       plural: kind.plural, isNamespaced: kind.isNamespaced)
   }
 
-  /// Returns the user as whom webhooks and policies see a writer that goes to the store itself.
-  /// These are the users of a cluster that kubeadm has made, because policies name them.
+  /// Returns the user that webhooks and policies see for a writer that accesses the store directly.
+  /// These are the users of a kubeadm cluster, because policies refer to them.
   public static func user(of writer: String) -> JSONValue {
     let name: String
     var groups: [String] = []
@@ -151,7 +151,7 @@ extension Kind {
 }
 
 extension DeleteOptions {
-  /// These are the members of meta/v1 DeleteOptions that say the same.
+  /// The equivalent meta/v1 DeleteOptions fields.
   public var json: JSONObject {
     var json = JSONObject()
     json["gracePeriodSeconds"] = gracePeriodSeconds.map(JSONValue.number)
@@ -161,7 +161,7 @@ extension DeleteOptions {
 }
 
 extension AdmissionContext {
-  /// A client's request is shown to admission even if it changes nothing, as in Kubernetes. A
-  /// reconciler would not have sent it.
+  /// Whether admission runs for a write that changes nothing. As in Kubernetes, it does for client
+  /// requests. A reconciler would not have sent one.
   var admitsNoOpWrites: Bool { server?.options != nil && !isExempt }
 }

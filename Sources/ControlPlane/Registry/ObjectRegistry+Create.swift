@@ -6,7 +6,7 @@ import ReconcilerKit
 import Schemas
 
 extension ObjectRegistry {
-  /// Makes a new object in Kubernetes' steps: system fields, defaults, mutating admission,
+  /// Creates an object in Kubernetes' order: system fields, defaults, mutating admission,
   /// validation, validating admission, quota (apiserver rest.BeforeCreate).
   func create(
     _ kind: Kind, _ json: JSONObject, in view: ClusterView, context: inout PlanContext,
@@ -83,7 +83,7 @@ extension ObjectRegistry {
     return object
   }
 
-  /// Returns the object with its type, its name, its uid and its time of creation.
+  /// Returns the object with its type, name, uid and creation time set.
   private static func withSystemFields(
     _ json: JSONObject, of kind: Kind, _ rules: KindRules, in view: ClusterView,
     _ context: inout PlanContext
@@ -109,7 +109,8 @@ extension ObjectRegistry {
     "resourceVersion", "deletionTimestamp", "deletionGracePeriodSeconds", "selfLink",
   ]
 
-  /// A webhook may rename a new object, but it may not move it or choose its system fields.
+  /// Restores the system fields after a webhook, which may rename a new object but not change its
+  /// namespace or system fields.
   private static func restoreSystemFields(
     ofNew sent: JSONObject, in object: inout JSONObject
   ) throws(Rejection) {
@@ -125,7 +126,7 @@ extension ObjectRegistry {
     }
   }
 
-  /// Draws the generated name anew if a webhook has changed `generateName` and not the name.
+  /// Generates the name again if a webhook has changed `generateName` but not the name.
   private static func regenerateName(
     in object: inout JSONObject, since sent: JSONObject, _ kind: Kind, in view: ClusterView,
     _ random: inout PRNG
@@ -141,11 +142,11 @@ extension ObjectRegistry {
   private static func setDefaults(ofNew object: inout JSONObject, _ kind: Kind, _ rules: KindRules)
   {
     rules.defaults(&object)
-    // Not before: a list that is given and empty gets no default.
+    // Empty fields are dropped afterwards, because an explicitly empty list gets no default.
     object = EmptyFields.removed(from: object, of: kind)
   }
 
-  /// Runs the mutating admission that is built in. It bears being run twice.
+  /// Runs the built-in mutating admission. It is idempotent.
   private func admit(
     new object: inout JSONObject, _ kind: Kind, _ rules: KindRules, in view: ClusterView,
     _ random: inout PRNG
@@ -159,7 +160,7 @@ extension ObjectRegistry {
     if let rejection = rules.clusterAdmission(&object, view) { throw rejection }
   }
 
-  /// What validating plugins refuse, and what they count: LimitRanger, PersistentVolumeClaimResize,
+  /// Runs the validating plugins LimitRanger and PersistentVolumeClaimResize, and charges
   /// ResourceQuota.
   static func enforceLimits(
     of kind: Kind, _ object: JSONObject, replacing old: JSONObject?, in view: ClusterView,
@@ -180,10 +181,10 @@ extension ObjectRegistry {
     try admission.charge(into: &transaction)
   }
 
-  /// Names drawn until one is free (apiserver registry.Store.Create).
+  /// The maximum number of attempts to generate an unused name (apiserver registry.Store.Create).
   private static let nameAttemptsMax = 8
 
-  /// A generated name that nothing in the view has; the last drawn one where all are taken.
+  /// Returns a generated name that is not in the view, or the last attempt if all are in use.
   private static func freeName(
     _ kind: Kind, _ base: String, of meta: JSONObject, in view: ClusterView,
     _ random: inout PRNG
@@ -198,7 +199,7 @@ extension ObjectRegistry {
     return name
   }
 
-  /// Puts `apiVersion` and `kind` first; refuses those of another kind.
+  /// Sets `apiVersion` and `kind` as the first fields. Rejects an object of another kind.
   private static func setType(of kind: Kind, in object: inout JSONObject) throws(Rejection) {
     let apiVersion = object["apiVersion"]?.string ?? kind.apiVersion
     let name = object["kind"]?.string ?? kind.name
@@ -215,8 +216,8 @@ extension ObjectRegistry {
     object = JSONObject(members)
   }
 
-  /// Nothing new comes into a namespace that is absent or on its way out: what the view says of it
-  /// is compared, so that a namespace controller that saw it empty sees this Txn refused.
+  /// Rejects a create in a missing or terminating namespace. The Txn compares the namespace, so it
+  /// fails if the namespace starts terminating concurrently.
   private func admitNamespace(
     of kind: Kind, _ object: JSONObject, in view: ClusterView,
     into transaction: inout ObjectTransaction

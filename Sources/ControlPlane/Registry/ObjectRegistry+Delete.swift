@@ -5,8 +5,8 @@ import Objects
 import ReconcilerKit
 
 extension ObjectRegistry {
-  /// A user's DELETE (apiserver rest.BeforeDelete and registry.Store.Delete): the object goes, or
-  /// is marked as on its way out while finalizers or its grace hold it.
+  /// Handles a DELETE (apiserver rest.BeforeDelete and registry.Store.Delete). The object is
+  /// removed, or marked for deletion while it has finalizers or a grace period.
   func delete(
     _ old: StoredObject, _ options: DeleteOptions, in view: ClusterView, context: PlanContext,
     into transaction: inout ObjectTransaction
@@ -57,7 +57,8 @@ extension ObjectRegistry {
     if isRetained {
       transaction.put(key, object)
     } else {
-      // What has no grace goes as it is; a pod's end says when it was to be.
+      // The final state of a pod includes its deletion timestamp. Other objects are removed
+      // unchanged.
       transaction.remove(key, finalState: key.kind == .pod ? object : old.json)
       release(old.json, at: key, into: &transaction)
     }
@@ -65,7 +66,7 @@ extension ObjectRegistry {
 
   private static let immortalNamespaces = ["default", "kube-public", "kube-system"]
 
-  /// Sets when the object is to be gone. A second DELETE can only shorten the grace.
+  /// Sets the deletion timestamp. A second DELETE can only shorten the grace period.
   private static func markDeletion(
     of old: StoredObject, in object: inout JSONObject, _ options: DeleteOptions, now: WallTime
   ) {
@@ -84,7 +85,7 @@ extension ObjectRegistry {
       return
     }
     let before = min(max(old.meta.deletionGraceSeconds ?? 0, 0), graceSecondsMax)
-    // Without a word about the grace the first DELETE's stays.
+    // Without an explicit grace period, that of the first DELETE remains.
     let isForced = options.gracePeriodSeconds != nil || requested == 0
     guard isForced, requested < before else { return }
     let earlier = deletion.adding(seconds: -before).adding(seconds: requested)
@@ -94,24 +95,24 @@ extension ObjectRegistry {
     }
   }
 
-  /// Only pods have grace (pod strategy CheckGracefulDelete): none for one that runs nowhere,
-  /// because it is not bound or has ended.
+  /// Returns the grace period. Only pods have one, and only while they are bound and not terminal
+  /// (pod strategy CheckGracefulDelete).
   private static func graceSeconds(of old: StoredObject, _ options: DeleteOptions) -> Int64 {
     guard old.objectKey?.kind == .pod, let pod = old.pod, !pod.node.isEmpty, !pod.isTerminal
     else { return 0 }
     let requested =
       options.gracePeriodSeconds ?? old.json["spec"]?["terminationGracePeriodSeconds"]?.int64 ?? 30
-    // A negative grace means the shortest one, as in Kubernetes.
+    // A negative grace period means the shortest one, as in Kubernetes.
     return requested < 0 ? 1 : min(requested, graceSecondsMax)
   }
 
-  /// Ten years: deletion timestamps stay within what dates can say.
+  /// Ten years, so that deletion timestamps remain representable.
   private static let graceSecondsMax: Int64 = 10 * 366 * 86_400
 
   private static let foreground = "foregroundDeletion"
   private static let orphan = "orphan"
 
-  /// The object's finalizers with the one that carries the propagation.
+  /// Returns the object's finalizers, with the one for the propagation policy.
   private static func finalizers(of old: StoredObject, _ options: DeleteOptions) -> [String] {
     guard let propagation = options.propagation else { return old.meta.finalizers }
     let others = old.meta.finalizers.filter { $0 != foreground && $0 != orphan }

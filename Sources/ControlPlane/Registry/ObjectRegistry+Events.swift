@@ -5,11 +5,11 @@ public import ReconcilerKit
 import Schemas
 
 extension ObjectRegistry {
-  /// Bytes of an event's message, as Kubernetes' recorder cuts it.
+  /// The maximum length of an Event's message, at which Kubernetes' recorder truncates it.
   private static let messageBytesMax = 1024
 
-  /// Adds the Event that tells of the step. In a namespace that is absent or on its way out nothing
-  /// is told, because nothing new may come into it; the change itself must not wait for that.
+  /// Adds the step's Event to the transaction. In a missing or terminating namespace, the Event is
+  /// dropped, so that it does not block the change itself.
   func record(
     _ planned: PlannedEvent, in view: ClusterView, context: inout PlanContext,
     into transaction: inout ObjectTransaction
@@ -47,7 +47,7 @@ extension ObjectRegistry {
     transaction.writes.append(.putEvent(key: key, value: event.object?.bytes ?? Bytes()))
   }
 
-  /// Whole characters only.
+  /// Truncates a message at a character boundary.
   fileprivate static func truncated(_ message: String) -> String {
     guard message.utf8.count > messageBytesMax else { return message }
     var text = ""
@@ -62,9 +62,9 @@ extension ObjectRegistry {
 }
 
 extension PlannedEvent {
-  /// Tells whether recording the note would add anything. A reconciler that follows Events can so
-  /// say once why something waits, without a write to the object itself.
-  /// With `ignoringMessage`, an Event of the same reason is enough.
+  /// Returns whether no identical Event exists yet. A reconciler that watches Events can thus
+  /// report a reason once, without writing to the object. With `ignoringMessage`, any Event with
+  /// the same reason counts.
   public func isUnrecorded(in view: ClusterView, ignoringMessage: Bool = false) -> Bool {
     let key = ObjectRegistry.objectKey(of: regarding)
     let name = key.namespace.isEmpty ? "default" : key.namespace

@@ -5,7 +5,7 @@ import ReconcilerKit
 import Schemas
 
 extension ObjectRegistry {
-  /// What is applied through a subresource brings its account with it.
+  /// Copies the managed fields of a server-side apply to a subresource.
   static func copyManagedFields(
     _ context: PlanContext, from applied: JSONObject, into object: inout JSONObject
   ) {
@@ -13,17 +13,17 @@ extension ObjectRegistry {
     object.edit("metadata") { $0["managedFields"] = applied["metadata"]?["managedFields"] }
   }
 
-  /// Keeps account of a write where its context names a manager. Both objects have their defaults;
-  /// admission has not added to the new one yet, and what it adds is nobody's.
+  /// Updates the managed fields if the context has a field manager. Both objects have their
+  /// defaults. Admission has not run yet, so the fields that it adds have no owner.
   ///
-  /// An applied object comes with its account; one that is no different keeps the old one, times
-  /// and all, so that nothing is written.
+  /// An applied object already has its managed fields. If it is unchanged, the old ones are
+  /// restored with their timestamps, so that nothing is written.
   static func updateManagedFields(
     _ context: PlanContext, from old: JSONObject?, to new: inout JSONObject, of kind: Kind,
     subresource: String? = nil
   ) {
     guard var manager = context.manager else { return }
-    // Versions of a kind are views of one object, which is compared as it is stored.
+    // Objects are compared in their storage version.
     manager.apiVersion = kind.apiVersion
     if let subresource { manager.subresource = subresource }
     switch manager.operation {
@@ -34,7 +34,7 @@ extension ObjectRegistry {
     }
   }
 
-  /// An object that differs from the old one only in its account's times becomes the old one.
+  /// Restores the old object if the new one differs only in the timestamps of its managed fields.
   static func restoreManagedFieldsIfUnchanged(of old: JSONObject, in new: inout JSONObject) {
     guard let before = old["metadata"]?["managedFields"],
       ManagedFields.isEquivalent(before, new["metadata"]?["managedFields"])

@@ -6,8 +6,8 @@ import ReconcilerKit
 import Schemas
 
 extension ObjectRegistry {
-  /// Only what the subresource is about; everything else stays as it is. Who finalizes or approves
-  /// writes the metadata too.
+  /// Updates only the fields of a subresource. The finalize and approval subresources also update
+  /// the metadata.
   func update(
     _ change: SubresourceChange, in view: ClusterView, context: PlanContext,
     into transaction: inout ObjectTransaction
@@ -54,7 +54,7 @@ extension ObjectRegistry {
     }
   }
 
-  /// Returns the current object with the part of `json` that the subresource is about.
+  /// Returns the current object with the subresource's fields from `json`.
   private static func with(
     _ subresource: Intent.Subresource, of json: JSONObject, _ current: JSONObject, _ kind: Kind,
     at now: WallTime
@@ -90,14 +90,14 @@ extension ObjectRegistry {
     return object.inSerializedForm(of: kind)
   }
 
-  /// What is wanted of a part of an object.
+  /// A requested update of a subresource.
   struct SubresourceChange {
     let subresource: Intent.Subresource
     let old: StoredObject
     let json: JSONObject
   }
 
-  /// Takes the containers by position, with their names. Validation then rejects a list whose
+  /// Copies the containers' names and resources by position. Validation then rejects a list whose
   /// containers were added, removed or reordered.
   private static func copyResources(
     of requested: [JSONValue], into spec: inout JSONObject, _ list: String

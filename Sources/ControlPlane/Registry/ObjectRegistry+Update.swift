@@ -6,8 +6,8 @@ import ReconcilerKit
 import Schemas
 
 extension ObjectRegistry {
-  /// Everything but the status (apiserver rest.BeforeUpdate). The last finalizer of an object on
-  /// its way out takes the object with it.
+  /// Updates everything except the status (apiserver rest.BeforeUpdate). Removing the last
+  /// finalizer of a terminating object deletes it.
   func update(
     _ old: StoredObject, to json: JSONObject, in view: ClusterView,
     context: inout PlanContext, into transaction: inout ObjectTransaction
@@ -20,12 +20,12 @@ extension ObjectRegistry {
     let rules = KindRules[key.kind]
     let attempt = WriteAttempt(operation: .update, kind: key.kind, old: old)
     let admission = context.admission
-    // What was written before a default came has it from now on, and loses empty fields that were
-    // kept once: that is no change of its own.
+    // The old object gets newer defaults and loses empty fields that were once stored, so that
+    // these do not count as changes.
     var before = current
     rules.defaults(&before)
     before = before.inSerializedForm(of: key.kind)
-    // An older release kept texts as they were written: their one spelling is no change either.
+    // An older release stored values as they were spelled. Normalizing them is not a change either.
     var desired = Self.withDefaults(json, replacing: current, key.kind, rules)
     if let type = Schema.kubernetes.type(of: key.kind),
       case let normalized = type.canonicalized(before),
@@ -73,7 +73,8 @@ extension ObjectRegistry {
     }
   }
 
-  /// Returns what an update wants, with its defaults and with what it cannot change.
+  /// Returns the updated object with its defaults, and with the fields that an update cannot change
+  /// restored.
   private static func withDefaults(
     _ json: JSONObject, replacing current: JSONObject, _ kind: Kind, _ rules: KindRules
   ) -> JSONObject {
@@ -86,8 +87,8 @@ extension ObjectRegistry {
     return object.inSerializedForm(of: kind)
   }
 
-  /// Returns what is kept of an update's object, with its generation. `before` is the old object
-  /// with its defaults.
+  /// Returns the object to store, with its generation. `before` is the old object with its
+  /// defaults.
   private static func prepared(
     _ desired: JSONObject, replacing before: JSONObject, of old: StoredObject, _ rules: KindRules
   ) -> JSONObject {
@@ -95,7 +96,7 @@ extension ObjectRegistry {
     restoreReadOnlyFields(of: before, objectKey(of: old).kind, in: &object)
     rules.beforeUpdate(&object, before)
     guard rules.countsGenerations else { return object }
-    // Of kinds without a spec all but the metadata counts.
+    // Every change outside the metadata and the status increments the generation.
     let ignoredField = objectKey(of: old).kind.hasStatus ? "status" : "metadata"
     let (new, former) = (
       object.without("metadata", ignoredField), before.without("metadata", ignoredField)
@@ -121,8 +122,8 @@ extension ObjectRegistry {
       })
   }
 
-  /// Only the status, and the metadata that the kind takes with it; everything else stays as it is.
-  /// `json` is the whole object.
+  /// Updates only the status, and the metadata that the kind allows with it. `json` is the complete
+  /// object.
   func updateStatus(
     _ old: StoredObject, to json: JSONObject, in view: ClusterView, context: PlanContext,
     into transaction: inout ObjectTransaction
@@ -183,7 +184,7 @@ extension ObjectRegistry {
     return object.inSerializedForm(of: kind, changed: ["metadata", "status"])
   }
 
-  /// Puts an unbound pod on a node (core/v1 Binding).
+  /// Binds an unscheduled pod to a node (core/v1 Binding).
   func bind(
     _ pod: StoredObject, to targetNode: String, in view: ClusterView, context: PlanContext,
     into transaction: inout ObjectTransaction
@@ -232,7 +233,7 @@ extension ObjectRegistry {
     return key
   }
 
-  /// The new value is of the same object as the old one.
+  /// Checks that the name, namespace, uid and resourceVersion of an update match the old object.
   static func checkIdentity(
     of json: JSONObject, replacing old: StoredObject, _ key: ObjectKey
   ) throws(Rejection) {
@@ -248,7 +249,7 @@ extension ObjectRegistry {
     if let uid = meta?["uid"]?.string, !uid.isEmpty, uid != old.meta.uid {
       let error = FieldError(
         path: "metadata.uid", type: .invalid, value: "\"\(uid)\"", detail: "field is immutable")
-      // The registry and the kind's own validation both tell, in Kubernetes.
+      // Kubernetes reports this error twice: from the registry and from the kind's validation.
       throw .invalid(key.kind, name: key.name, [error, error])
     }
     if let version = meta?["resourceVersion"]?.string, !version.isEmpty,
@@ -258,7 +259,8 @@ extension ObjectRegistry {
     }
   }
 
-  /// What no update changes, whatever it says (PATCH of a deletionTimestamp is ignored).
+  /// Restores the metadata that no update can change. For example, a PATCH of `deletionTimestamp`
+  /// is ignored.
   private static func restoreSystemFields(of old: JSONObject, in object: inout JSONObject) {
     let before = old["metadata"]
     object.edit("metadata") { meta in
@@ -272,8 +274,8 @@ extension ObjectRegistry {
     }
   }
 
-  /// A namespace's own finalizers go only while it is on its way out. Kubernetes has a subresource
-  /// for it (namespaces/finalize), which only the namespace controller calls.
+  /// A namespace's `spec.finalizers` can only be updated while it is terminating. Kubernetes has a
+  /// subresource for this (namespaces/finalize), which only the namespace controller calls.
   private static func restoreReadOnlyFields(
     of old: JSONObject, _ kind: Kind, in object: inout JSONObject
   ) {
@@ -281,7 +283,7 @@ extension ObjectRegistry {
     object["spec"] = old["spec"]
   }
 
-  /// On its way out, without grace left and held by nobody.
+  /// Whether the object is terminating, and has neither a grace period nor finalizers left.
   static func isReadyForRemoval(_ object: JSONObject, _ kind: Kind) -> Bool {
     let meta = object["metadata"]
     guard meta?["deletionTimestamp"]?.string != nil,
@@ -293,7 +295,7 @@ extension ObjectRegistry {
 }
 
 extension Kind {
-  /// What a conflict names when a pod cannot be bound; not a collection of its own.
+  /// The kind that a failed binding reports in its conflict. It is not a stored collection.
   static let binding = Kind(
     group: "", version: "v1", name: "Binding", plural: "pods/binding", isNamespaced: true)
 }

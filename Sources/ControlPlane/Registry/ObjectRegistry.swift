@@ -3,23 +3,22 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Turns intents into values: defaults, admission, validation, uid and generation, owner
-/// references, finalizers, unknown fields kept. The same code serves the reconcilers, the
-/// administrator's commands and the API server, so that a ReplicaSet's pod meets the same rules as
+/// Converts intents to store writes: applies defaults, admission and validation, sets the uid and
+/// generation, handles owner references and finalizers, and preserves unknown fields. Reconcilers,
+/// CLI commands and the API server share this code, so a ReplicaSet's pod follows the same rules as
 /// a user's.
 ///
 ///     Step --> intents to values --> compares and writes of one Txn
-///                   ^ view: namespaces for admission, what already exists
+///                   ^ view: namespaces for admission, and existing objects
 public struct ObjectRegistry: Sendable {
-  /// Names the writer in events (`source.component`).
+  /// The component name in Events (`source.component`).
   public var writer: String
-  /// Where the addresses and node ports of Services come from.
+  /// The ranges for the addresses and node ports of Services.
   public var serviceRanges = ServiceRanges()
-  /// New pods run as service accounts that are there, and get what these give them. Not where
-  /// nobody makes accounts.
+  /// Whether ServiceAccount admission runs for new pods. Must be false if no controller creates
+  /// service accounts.
   public var hasServiceAccounts = false
-  /// Webhooks and policies are read too. The simulator has none, and so leaves their collections
-  /// out.
+  /// Whether webhooks and policies are read. The simulator has none, and omits their collections.
   public var hasAdmissionRules = false
   public var plantedBug: PlantedBug?
 
@@ -27,27 +26,27 @@ public struct ObjectRegistry: Sendable {
     self.writer = writer
   }
 
-  /// What admission reads: a component that writes API objects follows these too.
+  /// The collections that admission reads. A component that writes API objects must watch them too.
   public static let collections: [Collection] = [
     .objects(.limitRange), .objects(.namespace), .objects(.priorityClass),
     .objects(.resourceQuota), .objects(.runtimeClass), .objects(.storageClass),
   ]
 
-  /// These hold the webhooks and the policies.
+  /// The collections of admission webhooks and policies.
   public static let ruleCollections = AdmissionRules.kinds.map(Collection.objects)
 
-  /// What admission reads, with what its settings ask for.
+  /// The collections that admission reads with this registry's settings.
   public var admissionCollections: [Collection] {
     Self.collections + (hasServiceAccounts ? [.objects(.serviceAccount)] : [])
       + (hasAdmissionRules ? Self.ruleCollections : [])
   }
 
-  /// The Txn that carries out a step, without a component's fence. Without writes when everything
-  /// is as the step wants it.
+  /// Returns the Txn for a step, without a component's fence. It has no writes if the step changes
+  /// nothing.
   ///
-  /// The view gives the namespaces and refuses early what exists already; what is replaced is
-  /// compared as the intents name it. Throws for what the world got wrong, as kube-apiserver
-  /// answers it. Two objects of one API collection in a step are a programmer error.
+  /// The view provides namespaces and detects existing objects early. Replaced objects are compared
+  /// at the revisions in the intents. Throws the rejection that kube-apiserver would return. A step
+  /// must not write two objects of one API collection.
   public func transaction(
     for step: Step, in view: ClusterView, context: inout PlanContext
   ) throws(Rejection) -> ObjectTransaction {
@@ -111,7 +110,7 @@ public struct ObjectRegistry: Sendable {
     }
   }
 
-  /// No API collection twice, no key twice.
+  /// Whether the step writes each API collection and each key at most once.
   private static func isLegal(_ step: Step) -> Bool {
     var kinds: Set<Kind> = []
     var keys: Set<StoreKey> = []
@@ -130,7 +129,7 @@ public struct ObjectRegistry: Sendable {
 }
 
 extension StoreKey {
-  /// Tells whether reconcilers write the key as they please, without defaults or admission.
+  /// Whether reconcilers write the key directly, without defaults or admission.
   fileprivate var isWrittenDirectly: Bool {
     collection == .allocations || collection == .nodes || collection == .network
   }

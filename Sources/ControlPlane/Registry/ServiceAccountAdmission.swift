@@ -3,13 +3,13 @@ public import JSON
 public import Objects
 public import ReconcilerKit
 
-/// A new pod runs as a service account that is there, and gets what that gives it: a token that the
-/// node keeps fresh, and secrets to pull images with (Kubernetes' ServiceAccount admission).
+/// Kubernetes' ServiceAccount admission. A new pod must use an existing service account, and gets a
+/// token that the node refreshes, and the account's image pull secrets.
 enum ServiceAccountAdmission {
   private static let mountPath = "/var/run/secrets/kubernetes.io/serviceaccount"
   private static let volumePrefix = "kube-api-access-"
   private static let enforceAnnotation = "kubernetes.io/enforce-mountable-secrets"
-  /// An hour, and seven seconds by which Kubernetes tells its own tokens from others.
+  /// One hour plus seven seconds, the value by which Kubernetes recognizes its own default tokens.
   private static let tokenSeconds: Int64 = 3607
   private static let fileMode: Int64 = 0o644
 
@@ -46,7 +46,8 @@ enum ServiceAccountAdmission {
     return nil
   }
 
-  /// Refuses a Secret that the pod newly uses, if its account enforces a list that lacks it.
+  /// Rejects a Secret that the pod newly uses, if its account enforces a list that does not include
+  /// it.
   static func checkSecrets(
     of pod: JSONObject, replacing old: JSONObject?, in view: ClusterView
   ) throws(Rejection) {
@@ -87,7 +88,8 @@ enum ServiceAccountAdmission {
     let existing = volumes.compactMap { $0["name"]?.string }.first { $0.hasPrefix(volumePrefix) }
     var name = existing ?? ObjectNames.generated(volumePrefix, &random)
     if existing == nil, let controller {
-      // With one name, the pods of a controller have identical containers, which caches hold once.
+      // With the same name, the pods of a controller have identical containers, which caches can
+      // share.
       var seeded = PRNG(seed: UInt64(CRC32C.checksum(Bytes(controller))))
       name = ObjectNames.generated(volumePrefix, &seeded)
     }
@@ -129,11 +131,12 @@ enum ServiceAccountAdmission {
 }
 
 extension ObjectRegistry {
-  /// A new pod waits so long for the account of a namespace that is new too, as in Kubernetes'
+  /// How long a new pod waits for the service account of a new namespace, as in Kubernetes'
   /// admission.
   public static let accountWait = Duration.milliseconds(1500)
 
-  /// The account `default` that a new pod is to run as, while its namespace does not have it yet.
+  /// Returns the `default` service account if a new pod needs it and its namespace does not have it
+  /// yet.
   public func awaitedAccount(
     of object: JSONObject, _ kind: Kind, in namespace: String, _ view: ClusterView
   ) -> ObjectKey? {

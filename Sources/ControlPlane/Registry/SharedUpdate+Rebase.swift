@@ -5,7 +5,7 @@ import Objects
 public import ReconcilerKit
 
 extension SharedUpdate {
-  /// Returns `latest` with this update, or nil if the update must be decided again.
+  /// Returns `latest` with this update applied, or nil if the update must be recomputed.
   public func rebased(onto latest: JSONObject) -> JSONObject? {
     guard case .grant = key else { return QuotaAdmission.rebase(self, onto: latest) }
     func pods(_ grant: JSONObject) -> Set<String> {

@@ -4,12 +4,12 @@ import ObjectRules
 import Objects
 public import ReconcilerKit
 
-/// The last check of a transaction: every key and value that it stores can be read again.
+/// The final check of a transaction: every key and value that it stores must be readable again.
 ///
-/// The limits for API objects are below those of the parser and the store. The difference is for
-/// what wraps an object (a list, a table, a watch event, an admission review, a desired pod) and
-/// for what is added to it later (a status, a deletion timestamp). A stored object that already
-/// exceeds a limit can be written as long as it does not exceed it further.
+/// The limits for API objects are below those of the parser and the store. The margin is for
+/// wrappers (a list, a table, a watch event, an admission review, a desired pod) and for later
+/// additions (a status, a deletion timestamp). A stored object that already exceeds a limit can be
+/// written as long as it does not exceed it further.
 public enum WriteCheck {
   /// The maximum nesting depth of an API object.
   static let depthMax = 240
@@ -19,7 +19,7 @@ public enum WriteCheck {
   private static let requestBytesMax = 1536 << 10
 
   /// Throws if a write is unreadable or exceeds a limit. `changesSpec` is true for a create or an
-  /// update, which must leave more room than a status update or a binding.
+  /// update, which must leave a larger margin than a status update or a binding.
   public static func check(
     _ transaction: ObjectTransaction, in view: ClusterView, changesSpec: Bool
   ) throws(Rejection) {
@@ -87,8 +87,8 @@ public enum WriteCheck {
     }
   }
 
-  /// Refuses a status counter that exceeds its 32 bits. Reconcilers add to counters that a client
-  /// may have set to their maximum, and their status updates have no other type check.
+  /// Rejects a status counter that exceeds 32 bits. Reconcilers add to counters that a client may
+  /// have set to their maximum, and their status updates have no other type check.
   private static func checkCounters(
     of object: JSONObject, at key: ObjectKey, in view: ClusterView
   ) throws(Rejection) {
@@ -107,7 +107,7 @@ public enum WriteCheck {
   ) throws(Rejection) {
     let reserved = changesSpec && key.kind != .controllerRevision ? 64 << 10 : 16 << 10
     let limit = requestBytesMax - reserved
-    // The store refuses a larger value itself, unless its administrator has raised the limit.
+    // The store itself rejects a larger value, unless its administrator has raised the limit.
     guard value.count > limit, value.count <= requestBytesMax,
       value.count > view[key]?.json.bytes.count ?? 0
     else { return }

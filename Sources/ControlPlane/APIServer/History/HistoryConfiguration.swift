@@ -1,7 +1,7 @@
 public import ClusterHistory
 public import Transport
 
-/// Where an API server keeps its copy of the history, and how it reaches the other copies.
+/// Where an API server stores its copy of the history, and how it reaches the other copies.
 public struct HistoryConfiguration: Sendable {
   let directory: String
   let settings: HistorySettings

@@ -59,7 +59,7 @@ final class HistoryService {
   /// Whether everything that was received has been written.
   var isIdle: Bool { worker == nil || !isStepping && pending.isEmpty }
 
-  /// Returns false for an event that is the API server's own.
+  /// Returns false if the event belongs to the API server rather than to the history.
   func handle(_ event: StoreEvent) -> Bool {
     switch event {
     case .delivered(let id, .events(_, let changes)) where id == watch?.id:
@@ -95,12 +95,12 @@ final class HistoryService {
     if requests[id] != nil { requests[id] = false }
   }
 
-  /// Asks for the store's revision, so that the next process continues from a recent one.
+  /// Requests the store's revision, so that the next process resumes from a recent one.
   func prepareToStop() {
     if let watch { store.perform(.requestProgress(watch.id)) }
   }
 
-  /// Writes what is pending, and performs no more effects.
+  /// Writes the pending events, and performs no more effects.
   func close() {
     isClosed = true
     peers?.close()

@@ -6,19 +6,19 @@ import ReconcilerKit
 import Registry
 import Schemas
 
-/// Holds the answers that webhooks have given to one request, between its waits for them.
+/// The webhook responses that one request has received so far.
 ///
-/// The handler runs anew after each wait. With the same time and the same random numbers it makes
-/// the same uid and the same generated name, so its reviews are the same and find their answers.
+/// The handler runs again after each wait. With the same time and random seed it generates the same
+/// UID and name, so its reviews are identical and match the recorded responses.
 struct AdmissionProgress: Sendable {
   let now: WallTime
   let seed: UInt64
   var responses = WebhookResponses()
-  /// The shell is making these calls.
+  /// The webhook calls that are in flight.
   var inFlight: [PendingCall] = []
-  /// The shell is making this call to a definition's webhook.
+  /// The in-flight call to a CRD's conversion webhook.
   var converting: (call: ConversionCall, conversion: Conversion)?
-  /// Admission has taken the request's own document, and has given these warnings.
+  /// The warnings from admitting the request's own document. Nil until it is admitted.
   var documentWarnings: [String]?
 
   struct PendingCall: Sendable {
@@ -37,8 +37,8 @@ struct AdmissionProgress: Sendable {
 }
 
 extension Exchange {
-  /// Returns the context for one run of a write, with all that webhooks have answered so far.
-  /// `writer` is whom admission is to see.
+  /// Returns the context for one attempt of a write, with all webhook responses so far. `writer` is
+  /// the user that admission sees.
   mutating func admissionContext(
     as writer: UserInfo, _ serving: ServerContext, _ context: inout PlanContext
   ) -> PlanContext {
@@ -63,7 +63,8 @@ extension Exchange {
       progress.converting = nil
     }
     admission = progress
-    // A deletion's time is in no review, and a pod's grace must not pass while webhooks are asked.
+    // Reviews do not contain the deletion time, and a pod's grace period must not elapse during
+    // webhook calls.
     let isDeletion = info.verb == .delete || info.verb == .deletecollection
     var fixed = PlanContext(
       now: isDeletion ? context.now : progress.now, random: PRNG(seed: progress.seed))
@@ -73,14 +74,13 @@ extension Exchange {
     return fixed
   }
 
-  /// Has the calls made that a write waits for, or throws what has refused it. `admissionContext`
-  /// has run for this exchange if there are any.
+  /// Returns the webhook calls that a write is waiting for, or throws its rejection. If there are
+  /// calls, `admissionContext` must have been called for this exchange.
   mutating func verdict(
     after rejection: Rejection, _ serving: ServerContext, random: inout PRNG
   ) throws(APIStatus) -> HandlerAction {
     guard rejection.isWaitingForWebhook else { throw APIStatus(rejection) }
-    // From an older view, a webhook would be shown an object that is no more, and then be asked
-    // again.
+    // With a stale view, a webhook would see an outdated object and then be called again.
     guard isFresh else { return .refresh }
     if case .awaitsWebhooks(let calls) = rejection {
       return callWebhooks(calls, serving, random: &random)
@@ -137,7 +137,7 @@ extension Exchange {
 }
 
 extension Rejection {
-  /// Tells whether the write is not refused, but waits for a webhook.
+  /// Whether the write is waiting for a webhook rather than rejected.
   var isWaitingForWebhook: Bool {
     switch self {
     case .awaitsWebhooks, .awaitsConversion: true

@@ -3,8 +3,8 @@ import HTTP
 import JSON
 import Objects
 
-/// Translates between the target of a connection and the document that admission sees of it, such
-/// as a PodExecOptions.
+/// Converts between the request target of a connection and the options object that admission sees,
+/// such as PodExecOptions.
 enum ConnectionOptions {
   private static let flags = ["stdin", "stdout", "stderr", "tty"]
 
@@ -28,7 +28,7 @@ enum ConnectionOptions {
     return json
   }
 
-  /// Returns the target that asks for the connection as a webhook has changed it.
+  /// Returns the request target for the options as a webhook has mutated them.
   static func target(for json: JSONObject, replacing old: String, _ info: RequestInfo) -> String {
     let path = old.prefix { $0 != "?" }
     guard info.resource?.subresource != "proxy" else {

@@ -5,11 +5,11 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Answers a component or `keelson apply` with the Txn for a step, after webhooks and policies have
-/// been asked about it. See `DelegatedStep`.
+/// Runs webhooks and policies on a step from a component or `keelson apply`, and responds with the
+/// step's Txn. See `DelegatedStep`.
 ///
-/// No role grants this path. Its answers show whole objects, so it is for those only who can read
-/// these objects in the store anyway.
+/// No role grants this path. Its responses contain complete objects, so it is limited to users who
+/// can already read them in the store.
 enum DelegatedAdmission {
   private static let controllerManager = "system:kube-controller-manager"
   private static let scheduler = "system:kube-scheduler"
@@ -26,7 +26,7 @@ enum DelegatedAdmission {
       throw Authorization.forbidden(user, attributes)
     }
     guard exchange.info.verb == .post else { throw .methodNotAllowed }
-    // The view then holds all that the writer had seen.
+    // A fresh view contains everything that the writer had seen.
     guard exchange.isFresh else { return .refresh }
     let step: DelegatedStep.Received
     do {
@@ -60,7 +60,7 @@ enum DelegatedAdmission {
 }
 
 extension UserInfo {
-  /// A reconciler is the same user here as where it judges policies in place.
+  /// Creates the same user that the reconciler has when it evaluates policies locally.
   fileprivate init(writer: String) {
     let json = ObjectRegistry.user(of: writer)
     self.init(

@@ -5,13 +5,13 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Shows webhooks and policies the requests whose documents are not stored: reviews, tokens,
-/// bindings, evictions and connections.
+/// Runs webhooks and policies on requests whose objects are not stored: reviews, tokens, bindings,
+/// evictions and connections.
 ///
-/// This runs before the request's handler, and only until it has passed. What a webhook changes is
-/// written back into the request, so the handlers need not know of it.
+/// It runs before the request's handler, until admission has passed. Webhook mutations are written
+/// back to the request, so handlers need no knowledge of them.
 enum DocumentAdmission {
-  /// Returns nil if the request may go on to its handler.
+  /// Returns nil if the request may proceed to its handler.
   static func verdict(
     _ exchange: inout Exchange, _ serving: ServerContext, _ context: inout PlanContext
   ) throws(APIStatus) -> HandlerAction? {
@@ -45,12 +45,13 @@ enum DocumentAdmission {
     return nil
   }
 
-  /// Handlers begin their warnings anew each time that they are asked, so these come after them.
+  /// Appends the admission warnings. Call it after the handler, which resets the warnings on each
+  /// run.
   static func addWarnings(to exchange: inout Exchange) {
     if let warnings = exchange.admission?.documentWarnings { exchange.warnings += warnings }
   }
 
-  /// Returns nil for a request about a stored object, which the registry shows.
+  /// Returns nil for a request on a stored object, which the registry admits.
   private static func request(of info: RequestInfo) -> AdmissionRequest? {
     guard let requested = info.resource, let resource = requested.resource else { return nil }
     let kind: Kind

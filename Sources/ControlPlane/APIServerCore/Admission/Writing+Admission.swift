@@ -4,12 +4,12 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Tells the registry what webhooks and policies need to know of a client's write.
+/// Passes the attributes of a client's write that webhooks and policies need to the registry.
 extension WriteRequest {
   mutating func prepareAdmission(_ exchange: inout Exchange) throws(APIStatus) {
     guard !serving.view.admission.isEmpty, let user = exchange.user else { return }
     let subresource = exchange.info.resource?.subresource ?? ""
-    // `DocumentAdmission` has shown these as what the client has posted.
+    // `DocumentAdmission` has already admitted these as the client posted them.
     guard subresource != "binding", subresource != "eviction" else {
       context.admission.isExempt = true
       return
@@ -25,7 +25,8 @@ extension WriteRequest {
     context.admission.isExempt = admitsAsScale
   }
 
-  /// Shows an update of the replicas as one of a Scale, and returns it as the webhooks leave it.
+  /// Admits a replica update as an update of a Scale object, and returns the intents after webhook
+  /// mutation.
   mutating func admittedAsScale(_ intents: [Intent]) throws(Rejection) -> [Intent] {
     guard case .update(let current, var desired)? = intents.first else { return intents }
     var request = AdmissionRequest(.update, target.served)

@@ -2,7 +2,7 @@ import Base
 import HTTP
 import Objects
 
-/// The core checks the extension APIs, and writes what it finds into their APIServices.
+/// Checks the availability of extension APIs, and writes the results to their APIServices.
 extension APICore {
   mutating func updateExtensions(_ changes: [ObjectChange]) {
     for object in extensions.apply(changes, now: now.instant) { updateStatus(.local, of: object) }
@@ -26,7 +26,8 @@ extension APICore {
     updateStatus(found, of: object)
   }
 
-  /// The server is its own client here, so the write is checked and logged like any other.
+  /// Sends the write as a request to this server, so that it is validated and audited like any
+  /// other.
   private mutating func updateStatus(_ availability: Availability, of object: StoredObject) {
     guard !isStopping, let request = availability.request(toUpdate: object, at: now.wall) else {
       return
@@ -34,7 +35,7 @@ extension APICore {
     receive(nextInternalID(), request)
   }
 
-  /// The extension's server logs the request under the same id.
+  /// Proxies a request to an extension API server, which logs it with the same audit ID.
   mutating func delegate(_ id: RequestID, _ extensionCall: ExtensionCall) {
     var extensionCall = extensionCall
     if let auditID = audit?.auditID(of: id), extensionCall.call.fields["audit-id"] == nil {

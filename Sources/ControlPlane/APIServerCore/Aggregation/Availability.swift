@@ -4,8 +4,8 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// The availability of an extension API is the condition `Available` of its APIService. Its reasons
-/// and messages are kube-apiserver's.
+/// The `Available` condition of an extension API's APIService. The reasons and messages match
+/// kube-apiserver's.
 struct Availability: Error, Equatable, Sendable {
   let isAvailable: Bool
   let reason: String
@@ -22,7 +22,7 @@ struct Availability: Error, Equatable, Sendable {
 }
 
 extension Availability {
-  /// Says why a Service has no endpoint.
+  /// Creates the condition that explains why a Service has no endpoint.
   init(unreachable reference: ServiceReference, in view: ClusterView) {
     let (namespace, name) = (reference.namespace, reference.name)
     let serviceName = "service/\(name) in \(GoText.quoted(namespace))"
@@ -45,8 +45,9 @@ extension Availability {
         "endpoints for \(serviceName) have no addresses with port name \(portName)")
   }
 
-  /// Returns the request that writes this condition, or nil if the APIService has it already. Of
-  /// the API servers that find the same, the first one writes it and the others get a conflict.
+  /// Returns the request that writes this condition, or nil if the APIService already has it. If
+  /// several API servers get the same result, the first one writes it and the others get a
+  /// conflict.
   func request(toUpdate object: StoredObject, at now: WallTime) -> APIRequest? {
     let conditions = object.json["status"]?["conditions"]?.array ?? []
     let old = conditions.first { $0["type"] == "Available" }

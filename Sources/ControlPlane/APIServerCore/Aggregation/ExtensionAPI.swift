@@ -4,15 +4,15 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// An extension API is one version of a group that another server serves, as an APIService with a
-/// Service says (apiregistration.k8s.io/v1).
+/// A group version that another server serves, as declared by an APIService with a Service
+/// (apiregistration.k8s.io/v1).
 struct ExtensionAPI: Sendable {
   let spec: Spec
-  /// The last check has found this. It is nil until the first one has ended.
+  /// The result of the last check, or nil before the first one has finished.
   var availability: Availability?
-  /// These resources are in the form of aggregated discovery, as the server told them last.
+  /// The resources that the server last reported, in the aggregated discovery format.
   var resources: [JSONValue] = []
-  /// The server's OpenAPI document has this query in its address. It is nil if there is none.
+  /// The query in the URL of the server's OpenAPI document, or nil if it has no document.
   var openAPIQuery: String?
 
   struct Name: Hashable, Comparable, Sendable {
@@ -32,8 +32,8 @@ struct ExtensionAPI: Sendable {
     let groupPriority: Int64
     let versionPriority: Int64
 
-    /// Fails for an APIService without a Service, and for one of a group that the control plane
-    /// itself lives on. Only metrics may be served by another server.
+    /// Fails for an APIService without a Service, and for a group that the control plane depends
+    /// on. Of the built-in groups, only metrics may be served by another server.
     init?(_ object: StoredObject) {
       guard let spec = object.json["spec"], let service = spec["service"]?.object,
         let group = spec["group"]?.string, let version = spec["version"]?.string,
@@ -52,7 +52,7 @@ struct ExtensionAPI: Sendable {
     self.spec = spec
   }
 
-  /// Returns a call of one of the Service's endpoints, which is picked at random.
+  /// Returns a call to a random endpoint of the Service.
   func call(
     _ target: String, in view: ClusterView, random: inout PRNG
   ) throws(Availability) -> ExtensionCall {
@@ -67,10 +67,10 @@ struct ExtensionAPI: Sendable {
   }
 }
 
-/// The API server makes this call as the front proxy: it shows that certificate, and so the server
-/// believes the fields `X-Remote-*`.
+/// A call that the API server sends as the front proxy. It presents the proxy client certificate,
+/// so the server trusts the `X-Remote-*` headers.
 public struct ExtensionCall: Equatable, Sendable {
   public var call: OutboundCall
-  /// This is false only if the APIService says `insecureSkipTLSVerify`.
+  /// False only if the APIService sets `insecureSkipTLSVerify`.
   public let verifiesServer: Bool
 }

@@ -3,21 +3,22 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// These are the cluster's extension APIs, with what this API server has found of each.
+/// The cluster's extension APIs, with the results of this API server's checks.
 ///
-/// An API is checked when its APIService, its Service or that one's endpoints change, and at
-/// intervals besides, because nothing tells of a server that hangs.
+/// An API is checked when its APIService, Service or endpoints change, and also periodically,
+/// because no event reports a server that hangs.
 struct ExtensionAPIs: Sendable {
   static let interval = Duration.seconds(10)
   private static let retries = Backoff(first: .milliseconds(500), longest: interval)
 
   private(set) var apis: [ExtensionAPI.Name: ExtensionAPI] = [:]
-  /// Discovery's documents with these APIs in them are kept here until one of the APIs changes.
+  /// The cached discovery documents that include these APIs. The cache is cleared when an API
+  /// changes.
   private(set) var documents = ExtensionDiscovery.Cache([:])
   private var schedules: [ExtensionAPI.Name: Schedule] = [:]
 
   private struct Schedule: Sendable {
-    /// This is nil while a check is under way and nothing has changed since it began.
+    /// Nil while a check is in flight and nothing has changed since it started.
     var due: Instant?
     var isChecking = false
     var failures = 0
@@ -34,9 +35,9 @@ struct ExtensionAPIs: Sendable {
     view[ObjectKey(kind, name: "\(name.version).\(name.group)")]
   }
 
-  // MARK: - Following the view
+  // MARK: - View changes
 
-  /// Returns the APIServices that have lost their Service, and are the API server's own again.
+  /// Applies changes. Returns the APIServices that no longer have a Service and are local again.
   mutating func apply(_ changes: [ObjectChange], now: Instant) -> [StoredObject] {
     var local: [StoredObject] = []
     for change in changes {
@@ -76,7 +77,7 @@ struct ExtensionAPIs: Sendable {
     schedules.isEmpty ? nil : schedules.values.compactMap { $0.isChecking ? nil : $0.due }.min()
   }
 
-  /// Returns the APIs whose checks begin now. `finishCheck` is to be called for each of them.
+  /// Returns the APIs that are due for a check. The caller must call `finishCheck` for each one.
   mutating func startDueChecks(now: Instant) -> [ExtensionAPI] {
     guard let first = nextDue, first <= now else { return [] }
     let due = schedules.filter { !$1.isChecking && $1.due.map { $0 <= now } == true }.keys.sorted()
@@ -87,7 +88,7 @@ struct ExtensionAPIs: Sendable {
     return due.compactMap { apis[$0] }
   }
 
-  /// Ends a check by entering what it found. Returns nil if the APIService has changed meanwhile.
+  /// Records the result of a check. Returns nil if the APIService has changed in the meantime.
   mutating func finishCheck(
     _ spec: ExtensionAPI.Spec, now: Instant, random: inout PRNG,
     _ update: (inout ExtensionAPI) -> Void

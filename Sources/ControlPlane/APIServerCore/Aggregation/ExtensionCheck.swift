@@ -4,16 +4,16 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// A check asks an extension API's server what it serves. The API is available if one of a few
-/// endpoints answers.
+/// A discovery check of an extension API server. The API is available if one of a few endpoints
+/// responds.
 struct ExtensionCheck: Sendable {
   let spec: ExtensionAPI.Spec
-  /// Each endpoint has two calls: for its resources, and for its list of OpenAPI documents.
+  /// Two calls for each endpoint: one for its resources, and one for its list of OpenAPI documents.
   private(set) var calls: [ExtensionCall] = []
 
   private static let endpointSampleCount = 4
   private static let timeout = Duration.seconds(5)
-  /// A server's own words are cut to this length in the condition.
+  /// The maximum length of a server's error message in the condition.
   private static let reasonCountMax = 256
 
   /// Throws if the Service has no endpoint.
@@ -36,7 +36,7 @@ struct ExtensionCheck: Sendable {
     }
   }
 
-  /// Enters what the calls have found. A server that fails keeps the resources that it had.
+  /// Records the results of the calls. A failing server keeps its previous resources.
   func apply(_ outcomes: [OutboundCall.Outcome], to api: inout ExtensionAPI) {
     for index in stride(from: 0, to: outcomes.count - 1, by: 2) {
       guard let list = Self.document(outcomes[index]) else { continue }
@@ -67,8 +67,8 @@ struct ExtensionCheck: Sendable {
 
 /// Turns the entries of an APIResourceList into those of aggregated discovery.
 ///
-/// Only fields of the right type are taken over. One wrong field would make the whole cluster's
-/// discovery unreadable for typed clients.
+/// Only fields of the correct type are copied, because one invalid field would make the cluster's
+/// entire discovery unreadable for typed clients.
 enum ExtensionResources {
   static func aggregated(_ entries: [JSONValue], of api: ExtensionAPI.Name) -> [JSONValue] {
     var resources: [JSONObject] = []
@@ -81,7 +81,7 @@ enum ExtensionResources {
       indexes[plural] = position
       if position == resources.count {
         resources.append(JSONObject([.init(name: "resource", value: .string(String(plural)))]))
-        // A subresource may stand without its resource, as those of custom metrics do.
+        // A subresource may be listed without its resource, as in the custom metrics API.
         describe(&resources[position], by: ["namespaced": entry["namespaced"] ?? false], api)
       }
       guard parts.count == 2 else {

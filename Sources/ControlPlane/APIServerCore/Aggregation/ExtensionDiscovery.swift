@@ -4,12 +4,12 @@ import JSON
 import Objects
 
 /// Adds the extension APIs to the documents that list groups: `/apis`, `/apis/GROUP` and
-/// `/openapi/v3`. It goes by what the last checks found, so that no server is waited for.
+/// `/openapi/v3`. It uses the results of the last checks, so it never waits for a server.
 enum ExtensionDiscovery {
-  /// Each document is kept by its path and type, with the tag of the one that it was made from.
+  /// The merged documents by path and content type, each with the ETag of its source document.
   typealias Cache = Guarded<[String: (source: Bytes?, document: Document)]>
 
-  /// The versions that the API server serves itself have this priority beside an extension's.
+  /// The priority of locally served versions relative to those of extension APIs.
   private static let localPriority: Int64 = 100
 
   /// Returns nil for any other path.
@@ -47,7 +47,8 @@ enum ExtensionDiscovery {
     return .respond(response)
   }
 
-  /// A client may have the document from before the first extension, which is of no use here.
+  /// Returns the local document, ignoring `If-None-Match`: the client's copy may predate the first
+  /// extension API.
   private static func localVerdict(
     _ exchange: inout Exchange, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
@@ -87,7 +88,7 @@ enum ExtensionDiscovery {
     return .object(local)
   }
 
-  /// New groups come behind the API server's own, so that they never take over a name like `pods`.
+  /// Appends new groups after the local ones, so that they never take over a name such as `pods`.
   private static func merged(
     _ local: [JSONValue], _ apis: [ExtensionAPI], name: (JSONValue) -> JSONValue?,
     add: ([ExtensionAPI], inout JSONObject) -> Void
@@ -128,7 +129,8 @@ enum ExtensionDiscovery {
       })
   }
 
-  /// Returns a group's versions, the preferred one first. An extension's replaces the server's own.
+  /// Returns a group's versions, the preferred one first. An extension version replaces the local
+  /// one.
   private static func versions(
     of group: JSONObject, _ apis: [ExtensionAPI], _ entry: (ExtensionAPI) -> JSONValue
   ) -> [JSONValue] {

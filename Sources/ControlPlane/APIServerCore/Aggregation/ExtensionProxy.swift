@@ -1,9 +1,9 @@
 public import Base
 public import HTTP
 
-/// Passes the requests for an extension API on to its server, in the name of their user.
+/// Proxies requests for an extension API to its server, on behalf of the requesting user.
 enum ExtensionProxy {
-  /// Returns nil for a request that no extension API has a part in.
+  /// Returns nil for a request that does not involve an extension API.
   static func verdict(
     _ exchange: inout Exchange, _ serving: ServerContext, random: inout PRNG
   ) throws(APIStatus) -> HandlerAction? {
@@ -14,7 +14,7 @@ enum ExtensionProxy {
     guard apiParts.count >= 3, apiParts[0] == "apis",
       let api = serving.extensions.apis[.init(group: apiParts[1], version: apiParts[2])]
     else { return try ExtensionDiscovery.verdict(&exchange, serving) }
-    // The server might read such a path as another one than that which was authorized.
+    // The server might resolve such a path differently from the one that was authorized.
     guard !parts.contains(where: { $0 == "." || $0 == ".." || $0.contains(byte: "/") }),
       exchange.request.target.utf8.allSatisfy({ $0 > 0x20 })
     else {
@@ -26,7 +26,7 @@ enum ExtensionProxy {
       if let found = api.availability, !found.isAvailable { throw found }
       call = try api.call(exchange.request.target, in: serving.view, random: &random)
     } catch {
-      // The condition says more, to those who may read it.
+      // The APIService condition has the details, for users who may read it.
       throw APIStatus(503, "ServiceUnavailable", "service unavailable: \(error.reason)")
     }
     (call.call.method, call.call.body) = (exchange.request.method, exchange.request.body)
@@ -34,7 +34,8 @@ enum ExtensionProxy {
     return .delegate(call)
   }
 
-  /// The client's own claims to be somebody are dropped. Some servers read `_` as `-`.
+  /// Returns the headers to forward, without any identity headers from the client. Some servers
+  /// read `_` as `-`.
   private static func fields(of exchange: Exchange) throws(APIStatus) -> HeaderFields {
     guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
     var fields = HeaderFields(
@@ -52,7 +53,7 @@ enum ExtensionProxy {
       claims += extra.values.map { (name, $0) }
     }
     for (name, value) in claims {
-      // A line break would begin another field, and a space at an end would be cut off.
+      // A line break would start another header, and leading or trailing spaces would be trimmed.
       let bytes = value.utf8
       guard bytes.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }), bytes.first != 0x20, bytes.last != 0x20
       else {
@@ -67,9 +68,9 @@ enum ExtensionProxy {
   }
 }
 
-/// Passes an extension server's answer on as it comes, whatever its status.
+/// Relays an extension API server's response as it arrives, whatever its status.
 public struct ExtensionResponse: RelayedResponse {
-  /// An answer that has no body is held until its end.
+  /// A response without a body, which is held until it ends.
   private var bodiless: APIResponse?
 
   public init() {}

@@ -4,9 +4,9 @@ import JSON
 import Objects
 import Registry
 
-/// An audit event tells of one request at one of its stages (audit.k8s.io/v1 Event).
+/// The audit record of one request at one stage (audit.k8s.io/v1 Event).
 ///
-/// It holds the bodies as they travelled. Only `line` reads them, and any thread may call it.
+/// It holds the bodies in wire format. Only `line` decodes them, and any thread may call it.
 public struct AuditEvent: Sendable {
   let auditID: String
   var request: APIRequest
@@ -18,10 +18,11 @@ public struct AuditEvent: Sendable {
   var user = UserInfo(name: "")
   var impersonated: UserInfo?
   var annotations: [String: String] = [:]
-  /// The answer is nil until it has begun. Its body is kept only where the event shows some of it.
+  /// Nil until the response has started. The body is retained only if the event includes part of
+  /// it.
   var response: APIResponse?
 
-  /// Longer values of these fields of a client's are cut, so that it cannot fill the disk by them.
+  /// Limits on client-supplied headers, so that a client cannot fill the disk with them.
   private static let agentBytesMax = 1024
   private static let sourceCountMax = 16
 
@@ -32,7 +33,7 @@ public struct AuditEvent: Sendable {
     self.time = time
   }
 
-  /// The event holds about this many bytes of memory.
+  /// The approximate memory size of the event.
   public var byteCount: Int {
     1024 + request.target.utf8.count + request.fields.listBytes + request.body.count
       + (response?.body.count ?? 0)
@@ -74,7 +75,7 @@ public struct AuditEvent: Sendable {
     return Bytes(JSONValue.object(event).text() + "\n")
   }
 
-  /// The client may have made up all of these addresses but the last.
+  /// The source IPs. The client can forge all but the last.
   private var sources: [String] {
     let forwarded = request.fields.list("x-forwarded-for") + request.fields.list("x-real-ip")
     let addresses = forwarded.prefix(Self.sourceCountMax).filter { text in
@@ -84,7 +85,7 @@ public struct AuditEvent: Sendable {
     return addresses.last == request.address ? addresses : addresses + [request.address]
   }
 
-  /// The name of what is created stands in the body only.
+  /// Returns the object reference. For a create request, the name is only in the body.
   private func reference(_ body: JSONValue?) -> JSONValue? {
     guard case .resource(let resource) = request.auditedAttributes.target else { return nil }
     let name = resource.name.isEmpty ? body?["metadata"]?["name"]?.string ?? "" : resource.name
@@ -133,7 +134,7 @@ public struct AuditEvent: Sendable {
     return .object(object)
   }
 
-  /// Returns nil for a body that is no object or patch in any of the API's forms.
+  /// Returns nil if the body is not an object or patch in a supported format.
   private static func document(_ body: Bytes, _ fields: HeaderFields) -> JSONValue? {
     guard !body.isEmpty else { return nil }
     do {
@@ -149,7 +150,7 @@ public struct AuditEvent: Sendable {
 }
 
 extension APIRequest {
-  /// A request that cannot be read is logged too, as one for a path.
+  /// The attributes to audit. A request that cannot be parsed is logged as a non-resource request.
   var auditedAttributes: AccessAttributes {
     info.map(Authorization.attributes)
       ?? AccessAttributes(verb: method.lowercased(), .path(target))

@@ -2,11 +2,11 @@ public import Base
 public import JSON
 import Registry
 
-/// An audit policy says how much of which requests is logged (audit.k8s.io/v1 Policy).
+/// Specifies which requests are logged, and in how much detail (audit.k8s.io/v1 Policy).
 public struct AuditPolicy: Equatable, Sendable {
   private var rules: [Rule] = []
 
-  /// Each level logs what the one before it does, and more.
+  /// Each level logs everything that the previous one does, and more.
   enum Level: String, CaseIterable, Sendable {
     case nothing = "None"
     case metadata = "Metadata"
@@ -18,11 +18,11 @@ public struct AuditPolicy: Equatable, Sendable {
     case requestReceived = "RequestReceived"
     case responseStarted = "ResponseStarted"
     case responseComplete = "ResponseComplete"
-    /// Policies may name this stage, which no request of ours reaches.
+    /// Policies may name this stage, but no request reaches it.
     case panic = "Panic"
   }
 
-  /// The first rule that matches a request gives these terms for it.
+  /// The audit settings for a request, from the first rule that matches it.
   struct Settings: Equatable, Sendable {
     var level = Level.nothing
     var omittedStages: [Stage] = []
@@ -48,7 +48,7 @@ public struct AuditPolicy: Equatable, Sendable {
 
   // MARK: - Matching
 
-  /// The user is the one who was authenticated, not the one whom that user impersonates.
+  /// `user` is the authenticated user, not the impersonated one.
   func settings(for user: UserInfo, _ attributes: AccessAttributes) -> Settings {
     rules.first { Self.matches($0, user, attributes) }?.settings ?? Settings()
   }

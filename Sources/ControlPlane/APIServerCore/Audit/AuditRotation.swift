@@ -1,26 +1,27 @@
 public import Base
 
-/// A rotation says when an audit log's file is set aside, under which name, and how long it stays.
+/// Specifies when an audit log file is rotated, how the backup is named, and how long it is
+/// retained.
 ///
 /// `audit.log` becomes `audit-2024-01-02T03-04-05.000.log`, as it does under kube-apiserver.
 public struct AuditRotation: Equatable, Sendable {
-  /// A file does not grow beyond this, unless its only line is longer.
+  /// The maximum file size, unless a single line is longer.
   public var bytesMax: UInt64 = 100 << 20
-  /// So many files that were set aside are kept; 0 keeps all.
+  /// The maximum number of backups, or 0 for no limit.
   public var backupsMax = 0
-  /// Files are kept for so many days after they were set aside; 0 keeps them for ever.
+  /// The maximum age of a backup in days, or 0 for no limit.
   public var daysMax: Int64 = 0
 
   public init() {}
 
-  /// Returns the name that the file `name` gets when it is set aside at this time.
+  /// Returns the backup name for the file `name` when it is rotated at `time`.
   public static func backup(of name: String, at time: WallTime) -> String {
     let (stem, suffix) = split(name)
     let stamp = CivilTime(time).description.dropLast().map { $0 == ":" ? "-" : $0 }
     return "\(stem)-\(String(stamp))\(suffix)"
   }
 
-  /// Returns those of a folder's names that are backups of the file `name` and have to go.
+  /// Returns the entries of `names` that are expired backups of the file `name`.
   public func expired(of name: String, among names: [String], at now: WallTime) -> [String] {
     let backups = names.compactMap { other in Self.time(of: other, name).map { (other, $0) } }
     return backups.sorted { $0.1 > $1.1 }.enumerated().compactMap { index, backup in

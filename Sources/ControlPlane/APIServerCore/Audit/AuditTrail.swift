@@ -2,16 +2,16 @@ import Base
 import HTTP
 import ReconcilerKit
 
-/// The trail follows each request from its arrival to its end, and makes the events that the policy
-/// asks for.
+/// Tracks each request from arrival to completion, and creates the audit events that the policy
+/// requires.
 ///
-///     arrived --> user known --> answer begun --> ended
-///                 RequestReceived  ResponseStarted   ResponseComplete
+///     arrived --> user known --> response started --> ended
+///              RequestReceived   ResponseStarted      ResponseComplete
 ///
-/// Only requests that last, such as watches, have the stage ResponseStarted. As under Kubernetes,
-/// a request that is answered with 401 has that stage and no other.
+/// Only long-running requests, such as watches, have the ResponseStarted stage. As in Kubernetes, a
+/// request that gets a 401 has only that stage.
 struct AuditTrail: Sendable {
-  /// A longer answer is left out of its event, which is marked as truncated.
+  /// A larger response is omitted from its event, which is marked as truncated.
   static let responseBytesMax = 8 << 20
   private static let givenIDBytesMax = 64
   private static let decision = "authorization.k8s.io/decision"
@@ -21,14 +21,14 @@ struct AuditTrail: Sendable {
   private let policy: AuditPolicy
   private var random: PRNG
   private var records: [RequestID: Record] = [:]
-  /// The owner takes these away after each step.
+  /// The new events. The owner drains them after each step.
   var events: [AuditEvent] = []
 
   private struct Record: Sendable {
     var event: AuditEvent
-    /// The policy has been asked.
+    /// Whether the policy has been evaluated.
     var isPolicyEvaluated = false
-    /// The parts of the answer so far are gathered here, where the event shows them.
+    /// The chunks of a streamed response so far, if the event includes the response.
     var parts: ByteBuffer?
   }
 
@@ -39,14 +39,15 @@ struct AuditTrail: Sendable {
 
   func auditID(of id: RequestID) -> String? { records[id]?.event.auditID }
 
-  /// A client may name its request, so that it is found under one name in the logs of all servers.
+  /// Starts tracking a request. A client may supply the audit ID, so that it is the same in the
+  /// logs of all servers.
   mutating func recordArrival(_ id: RequestID, _ request: APIRequest, at time: WallTime) {
     let given = request.fields["audit-id"]?.prefix(Self.givenIDBytesMax).text ?? ""
     let auditID = given.isEmpty ? ObjectNames.uid(&random) : given
     records[id] = Record(event: AuditEvent(auditID: auditID, request, at: time))
   }
 
-  /// Takes what the handlers have learned of a request so far.
+  /// Records the user, annotations and authorization decision of a request so far.
   mutating func update(_ exchange: Exchange, _ access: AccessRules) {
     guard let requester = exchange.requester, var record = records[exchange.id] else { return }
     if !record.isPolicyEvaluated { evaluatePolicy(&record, as: requester) }
@@ -78,9 +79,9 @@ struct AuditTrail: Sendable {
     if !isUnauthorized { log(record.event, .requestReceived, at: record.event.received) }
   }
 
-  // MARK: - Answers
+  // MARK: - Responses
 
-  /// The answer is whole, and the request has ended.
+  /// Records a complete response, which ends the request.
   mutating func recordResponse(_ id: RequestID, _ response: APIResponse, at time: WallTime) {
     guard var record = records.removeValue(forKey: id) else { return }
     let isUnauthorized = !record.isPolicyEvaluated && response.status == .unauthorized
@@ -104,7 +105,7 @@ struct AuditTrail: Sendable {
     if !isUnauthorized { log(record.event, .responseComplete, at: time) }
   }
 
-  /// An answer in parts begins.
+  /// Records the start of a streamed response.
   mutating func recordResponseStart(_ id: RequestID, _ head: APIResponse, at time: WallTime) {
     guard var record = records[id] else { return }
     record.event.response = head
@@ -123,7 +124,7 @@ struct AuditTrail: Sendable {
     records[id]?.event.annotations[Self.truncated] = "true"
   }
 
-  /// The last part is sent, or the client is gone.
+  /// Records that the last chunk was sent or that the client disconnected.
   mutating func recordEnd(_ id: RequestID, at time: WallTime) {
     guard var record = records.removeValue(forKey: id) else { return }
     if !record.isPolicyEvaluated { evaluatePolicyWithoutUser(&record, isUnauthorized: false) }
@@ -131,12 +132,13 @@ struct AuditTrail: Sendable {
     log(record.event, .responseComplete, at: time)
   }
 
-  /// The server stops, and takes the streams that are still open with it.
+  /// Ends the records of all open streams when the server stops.
   mutating func endAll(at time: WallTime) {
     for id in records.keys.sorted() { recordEnd(id, at: time) }
   }
 
-  /// The request has ended before authentication did. A certificate needs no further check.
+  /// Evaluates the policy for a request that ended before authentication finished. A certificate
+  /// needs no further check.
   private mutating func evaluatePolicyWithoutUser(_ record: inout Record, isUnauthorized: Bool) {
     let user = record.event.request.certificate.map { UserInfo($0) } ?? UserInfo(name: "")
     evaluatePolicy(&record, as: user, isUnauthorized: isUnauthorized)

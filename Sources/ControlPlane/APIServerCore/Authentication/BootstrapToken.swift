@@ -3,8 +3,8 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// A bootstrap token is `ID.SECRET`, and is good while the Secret `bootstrap-token-ID` in
-/// `kube-system` says so.
+/// A bootstrap token, `ID.SECRET`. Its validity is defined by the Secret `bootstrap-token-ID` in
+/// `kube-system`.
 struct BootstrapToken: Sendable {
   private let id: String
   private let secret: Bytes
@@ -22,7 +22,7 @@ struct BootstrapToken: Sendable {
     secret = Bytes(Array(parts[1]))
   }
 
-  /// Returns whom the token speaks for, or nil if it is not good.
+  /// Returns the token's user, or nil if the token is not valid.
   func user(in view: ClusterView, now: WallTime) -> UserInfo? {
     let key = ObjectKey(.secret, namespace: "kube-system", name: "bootstrap-token-\(id)")
     guard let object = view[key], !object.meta.isBeingDeleted else { return nil }
@@ -42,7 +42,7 @@ struct BootstrapToken: Sendable {
       groups: Set(extra + [Self.group]).sorted() + [UserInfo.authenticated])
   }
 
-  /// Looks at every byte, so that the time of a refusal tells nothing of the secret.
+  /// Compares in constant time, so that timing reveals nothing about the secret.
   private func matchesSecret(_ stored: Bytes) -> Bool {
     guard stored.count == secret.count else { return false }
     var difference: UInt8 = 0
@@ -50,7 +50,8 @@ struct BootstrapToken: Sendable {
     return difference == 0
   }
 
-  /// Whoever may write such Secrets must not be able to give a token any group at all.
+  /// Restricts extra groups, so that a user who can write such Secrets cannot grant arbitrary
+  /// groups.
   private static func isExtraGroup(_ name: String) -> Bool {
     guard name.hasPrefix(group + ":"), let last = name.utf8.last, isLetterOrDigit(last) else {
       return false

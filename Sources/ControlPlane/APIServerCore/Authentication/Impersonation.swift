@@ -3,8 +3,8 @@ import HTTP
 import Objects
 import Registry
 
-/// Who speaks for somebody else (`kubectl --as`): RBAC's verb `impersonate` decides, for the user
-/// and for each group, the uid and each extra value by itself.
+/// Implements impersonation (`kubectl --as`). The RBAC verb `impersonate` is checked separately for
+/// the user, each group, the UID and each extra value.
 enum Impersonation {
   private static let prefix: Bytes = "impersonate-"
   private static let userField: Bytes = "impersonate-user"
@@ -13,7 +13,7 @@ enum Impersonation {
   private static let extraPrefix: Bytes = "impersonate-extra-"
   private static let authenticationGroup = "authentication.k8s.io"
 
-  /// Whom the request speaks for: `requester` where it names nobody.
+  /// Returns the impersonated user, or `requester` if the request impersonates nobody.
   static func user(
     requestedIn request: APIRequest, by requester: UserInfo, _ serving: ServerContext
   ) throws(APIStatus) -> UserInfo {
@@ -70,7 +70,8 @@ enum Impersonation {
     }
   }
 
-  /// By name: the same entry may come in several fields, percent-encoded and in any case.
+  /// Groups the extra values by name. One name may appear in several headers, percent-encoded and
+  /// in any case.
   private static func extra(_ fields: HeaderFields) -> [UserInfo.Extra] {
     var values: [String: [String]] = [:]
     for field in fields where field.name.hasPrefix(extraPrefix) {
@@ -81,8 +82,8 @@ enum Impersonation {
     return values.keys.sorted().map { UserInfo.Extra(name: $0, values: values[$0] ?? []) }
   }
 
-  /// Go's `%v` of the core/v1 ObjectReferences that would have been asked about: kind, namespace,
-  /// name, uid, version, resource version and field path.
+  /// Formats the requested identities like Go's `%v` of core/v1 ObjectReferences: kind, namespace,
+  /// name, UID, version, resource version and field path.
   private static func formatReferences(
     _ groups: [String], _ uid: String, _ extra: [UserInfo.Extra]
   ) -> String {

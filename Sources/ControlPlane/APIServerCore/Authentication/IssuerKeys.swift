@@ -2,15 +2,15 @@ import Base
 import HTTP
 import JSON
 
-/// The keys of the OIDC issuer are kept here, with the tokens that they were found to have signed.
+/// Caches the OIDC issuer's signing keys, and the tokens that were verified with them.
 ///
-///     resting --due--> discovering --jwks_uri--> fetching --> resting
+///     idle --due--> discovering --jwks_uri--> fetching --> idle
 ///
-/// The keys are fetched at the start, then at intervals, and when a token comes that none of them
-/// has signed. While the issuer does not answer, the keys that it gave last go on counting.
+/// The keys are fetched at startup, periodically, and when no known key verifies a token. While the
+/// issuer is unavailable, the last fetched keys remain valid.
 struct IssuerKeys: Sendable {
   static let interval = Duration.seconds(60)
-  /// Two fetches are this far apart at least, however many unknown tokens come.
+  /// The minimum time between two fetches, however many unknown tokens arrive.
   static let minFetchInterval = Duration.seconds(2)
   static let waitingCountMax = 1024
   private static let keyCountMax = 100
@@ -20,20 +20,20 @@ struct IssuerKeys: Sendable {
   let settings: OIDCSettings
   /// Each key is the text of a JWK (RFC 7517).
   private(set) var keys: [Bytes] = []
-  /// The last fetch that has ended, well or not, began at this time.
+  /// The start time of the last finished fetch, whether or not it succeeded.
   private(set) var lastFetchStart: Instant?
-  /// The last fetch has failed for this reason.
+  /// The reason why the last fetch failed.
   private(set) var failure: String?
   private var failureCount = 0
   /// The delay that the issuer has requested in its last response.
   private var retryAfter = Duration.zero
   private var state = State.idle
-  /// The fetch that is under way has asked for these, the present one last.
+  /// The URLs that the current fetch has requested, the latest last.
   private var requestedURLs: [URL] = []
-  /// These requests go on after the next fetch.
+  /// The requests that resume after the next fetch.
   private var waiting: [RequestID] = []
   private var claims: [String: JSONValue] = [:]
-  /// The tokens of `claims` are here in the order of their arrival.
+  /// The tokens in `claims`, in order of arrival.
   private var tokens = Deque<String>()
 
   private enum State: Sendable {
@@ -66,10 +66,11 @@ struct IssuerKeys: Sendable {
 
   // MARK: - Tokens
 
-  /// Returns the claims of a token that one of the present keys is known to have signed.
+  /// Returns the claims of a token that was verified with one of the current keys.
   subscript(token: String) -> JSONValue? { claims[token] }
 
-  /// One of `signers` has signed the token. Some of them may have gone since that was asked.
+  /// Caches a token that one of `signers` has signed, unless any of these keys has since been
+  /// removed.
   mutating func put(_ token: String, claims text: Bytes, signedByOneOf signers: [Bytes]) {
     guard signers.allSatisfy(keys.contains), let json = try? JSONValue(untrusted: text),
       claims.updateValue(json, forKey: token) == nil
@@ -92,7 +93,7 @@ struct IssuerKeys: Sendable {
         ? Self.interval : max(Self.minFetchInterval, min(retryAfter, .seconds(10))))
   }
 
-  /// Begins a fetch if one is due. `handle` is to be given the answer.
+  /// Starts a fetch if one is due. Pass the response to `handle`.
   mutating func startFetchIfDue(now: Instant) -> ShellRequest? {
     guard case .idle = state, nextDue.map({ $0 <= now }) ?? true else { return nil }
     if let file = settings.keyFile {
@@ -142,7 +143,7 @@ struct IssuerKeys: Sendable {
     return .done(waiting: waiting, failure: failure)
   }
 
-  /// OpenID Connect Discovery 1.0 §4.3 demands that the document names the very same issuer.
+  /// OpenID Connect Discovery 1.0 §4.3 requires the document to name exactly the same issuer.
   private mutating func keySetRequest(_ document: JSONValue) throws(Failure) -> ShellRequest {
     let named = document["issuer"]?.string ?? ""
     guard named == settings.issuer else {

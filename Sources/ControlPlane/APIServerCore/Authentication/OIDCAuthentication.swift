@@ -1,13 +1,13 @@
 import Base
 import JSON
 
-/// Decides whom an ID token of the OIDC issuer speaks for. The shell checks its signature once, and
-/// its claims are judged at each request.
+/// Authenticates an ID token of the OIDC issuer. The shell verifies the signature once, and the
+/// claims are validated on each request.
 enum OIDCAuthentication {
-  /// A longer token is not looked at. Tokens with thousands of groups stay below this.
+  /// Larger tokens are ignored. Tokens with thousands of groups stay below this limit.
   private static let tokenBytesMax = 256 << 10
 
-  /// Returns nil for a token that does not say that it is this issuer's.
+  /// Returns nil for a token that does not name this issuer.
   static func outcome(
     _ token: String, _ issuer: IssuerKeys, _ exchange: Exchange, now: WallTime
   ) -> TokenAuthentication.Outcome? {

@@ -1,28 +1,30 @@
 public import Base
 import JSON
 
-/// These settings say which ID tokens of an OpenID Connect issuer are believed, and whom they speak
-/// for. They are kube-apiserver's `--oidc-*` flags.
+/// Specifies which ID tokens of an OpenID Connect issuer are accepted, and how they map to users.
+/// These are kube-apiserver's `--oidc-*` flags.
 public struct OIDCSettings: Equatable, Sendable {
-  /// This is the issuer's URL, exactly as its tokens have it in `iss`.
+  /// The issuer's URL, exactly as it appears in the `iss` claim.
   public var issuer: String
-  /// A token must have this audience.
+  /// The audience that a token must have.
   public var clientID: String
-  /// These authorities vouch for the issuer's servers, in PEM. If it is empty, the system's do.
+  /// The PEM CA bundle for the issuer's servers. If it is empty, the system roots are used.
   public var caBundle = Bytes()
-  /// The keys are read from this JWK Set (RFC 7517). Without it, the issuer is asked for them.
+  /// A JWK Set file (RFC 7517) with the keys. If it is nil, the keys are fetched from the issuer.
   public var keyFile: String?
   public var algorithms = ["RS256"]
   public var usernameClaim = "sub"
-  /// Without a prefix, any name but an email address gets the issuer and `#`. `-` gives none.
+  /// If it is empty, names other than email addresses are prefixed with the issuer and `#`. `-`
+  /// disables the prefix.
   public var usernamePrefix = ""
-  /// Without such a claim, a user has no groups of the issuer's.
+  /// The claim that holds the groups. If it is empty, users get no groups from the issuer.
   public var groupsClaim = ""
   public var groupsPrefix = ""
-  /// A token must have each of these claims, with this text.
+  /// The claims that a token must have, with these values.
   public var requiredClaims: [String: String] = [:]
 
-  /// A token counts this many seconds before its `nbf`, since the issuer's clock may be ahead.
+  /// A token is accepted this many seconds before its `nbf`, because the issuer's clock may be
+  /// ahead.
   private static let leewaySeconds = 60.0
 
   public init(issuer: String, clientID: String) {

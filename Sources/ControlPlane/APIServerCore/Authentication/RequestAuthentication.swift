@@ -2,10 +2,11 @@ import Base
 import HTTP
 import Objects
 
-/// Who asks: a client certificate, else a bearer token, else nobody; then, whom they speak for.
+/// Authenticates a request by client certificate, then by bearer token, otherwise as anonymous.
+/// Then applies impersonation.
 enum RequestAuthentication {
-  /// Sets the exchange's user; a verdict where that takes an answer from the shell, or a view that
-  /// holds what a token names.
+  /// Sets the exchange's user. Returns a verdict if that first requires a shell call, or a view
+  /// that contains the objects that the token names.
   static func verdict(
     _ exchange: inout Exchange, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction? {
@@ -28,7 +29,7 @@ enum RequestAuthentication {
 
   static let unauthorized = APIStatus(401, "Unauthorized", "Unauthorized")
 
-  /// RFC 6750 section 2.1. Another scheme counts as nothing, as kube-apiserver has it.
+  /// Parses the header as in RFC 6750 section 2.1. Other schemes are ignored, as in kube-apiserver.
   private static func bearerToken(_ fields: HeaderFields) -> String? {
     guard let text = fields["authorization"]?.utf8 else { return nil }
     let parts = text.split(byte: " ")
@@ -38,7 +39,7 @@ enum RequestAuthentication {
 }
 
 extension UserInfo {
-  /// User is the CN, groups are the O.
+  /// The user name is the certificate's CN, and the groups are its O values.
   init(_ certificate: ClientCertificate) {
     self.init(
       name: certificate.commonName,

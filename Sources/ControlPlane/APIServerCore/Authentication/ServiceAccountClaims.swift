@@ -2,22 +2,22 @@ import Base
 import JSON
 import Objects
 
-/// What a service account's token says (RFC 7519; Kubernetes' private claims under
-/// `kubernetes.io`).
+/// The claims of a service account token (RFC 7519), with Kubernetes' private claims under
+/// `kubernetes.io`.
 struct ServiceAccountClaims: Equatable, Sendable {
   var issuer: String
   var audiences: [String]
-  /// Seconds since 1970, as all times of a token.
+  /// Seconds since 1970, like all times in a token.
   var expires: Int64
   var notBefore: Int64
   var issuedAt: Int64
-  /// Names the token; empty for none.
+  /// The token's ID (`jti`), or empty if it has none.
   var id: String
   var namespace: String
   var account: Reference
-  /// The token ends with this object.
+  /// The object whose deletion invalidates the token.
   var bound: Bound?
-  /// The node of the pod that it is bound to, for who reads the token.
+  /// The node of the bound pod, as information for the token's recipient.
   var node: Reference?
 
   struct Reference: Equatable, Sendable {
@@ -33,7 +33,7 @@ struct ServiceAccountClaims: Equatable, Sendable {
 
   var subject: String { UserInfo.serviceAccountName(namespace, account.name) }
 
-  /// Nil for claims that are not of a service account's token.
+  /// Fails if the claims are not those of a service account token.
   init?(_ bytes: Bytes) {
     guard let json = try? JSONValue(parsing: bytes) else { return nil }
     guard let issuer = json["iss"]?.string, let subject = json["sub"]?.string,
@@ -74,7 +74,7 @@ struct ServiceAccountClaims: Equatable, Sendable {
     self.account = account
   }
 
-  /// As a token carries them.
+  /// The claims as the JSON payload of a token.
   var bytes: Bytes {
     var privateClaims: [JSONObject.Member] = [.init(name: "namespace", value: .string(namespace))]
     if let node { privateClaims.append(.init(name: "node", value: node.json)) }
@@ -96,7 +96,7 @@ struct ServiceAccountClaims: Equatable, Sendable {
 }
 
 extension ServiceAccountClaims.Reference {
-  /// Nil where there is none, or one without a name.
+  /// Fails if the reference is missing or has no name.
   init?(_ json: JSONValue?) {
     guard let name = json?["name"]?.string, !name.isEmpty else { return nil }
     self.init(name: name, uid: json?["uid"]?.string ?? "")

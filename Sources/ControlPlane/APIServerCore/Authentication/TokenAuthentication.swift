@@ -2,15 +2,15 @@ import Base
 import Objects
 import ReconcilerKit
 
-/// Whom a bearer token speaks for. The shell knows whether its signature is good; everything else
-/// is judged here, at each request.
+/// Authenticates a bearer token. The shell verifies the signature; everything else is validated
+/// here on each request.
 enum TokenAuthentication {
   enum Outcome: Sendable {
-    /// With those of the audiences that the token is for.
+    /// The user, and the requested audiences for which the token is valid.
     case user(UserInfo, audiences: [String])
-    /// Only a TokenReview tells the reason.
+    /// Only a TokenReview reports the reason.
     case rejected(reason: String? = nil)
-    /// It takes this to know.
+    /// The action that is required before the token can be authenticated.
     case verdict(HandlerAction)
   }
 
@@ -22,7 +22,7 @@ enum TokenAuthentication {
       return serviceAccount(token, audiences, exchange, serving)
     }
     guard case .user(let user, _) = outcome else { return outcome }
-    // Such a token names none of the cluster's audiences, and is for the API servers alone.
+    // Such a token names none of the cluster's audiences, and is valid only for the API servers.
     let common = audiences.filter(serving.settings.audiences.contains(exactly:))
     return common.isEmpty ? .rejected() : .user(user, audiences: common)
   }
@@ -49,7 +49,7 @@ enum TokenAuthentication {
     guard let known = serving.tokens[token] else {
       switch exchange.shellResponse(to: verification) {
       case nil: return .verdict(.callShell(verification))
-      // Where there are no keys to check with, nobody is believed.
+      // Without verification keys, every token is rejected.
       case .verified, .failed: return .rejected()
       case .signed, .metrics, .usage, .called:
         preconditionFailure("who asks about a token is told of it")
@@ -58,7 +58,7 @@ enum TokenAuthentication {
     switch known {
     case .expiring(let claims): return outcome(of: claims, audiences, exchange, serving)
     case .secret(let claims):
-      // Such a token names no audience, and is for the API servers alone.
+      // Such a token names no audience, and is valid only for the API servers.
       let common = audiences.filter(serving.settings.audiences.contains(exactly:))
       guard !common.isEmpty else { return .rejected() }
       guard isStored(token, claims, in: serving.view) else {
@@ -113,7 +113,7 @@ enum TokenAuthentication {
     "[" + texts.map(GoText.quoted).joined(separator: " ") + "]"
   }
 
-  /// The account, and what the token is bound to, are still the ones that it was made for.
+  /// Whether the account and the bound object still exist, with the UIDs in the token.
   private static func referencedObjectsExist(
     _ claims: ServiceAccountClaims, in view: ClusterView, _ now: WallTime
   ) -> Bool {
@@ -127,7 +127,8 @@ enum TokenAuthentication {
     }
   }
 
-  /// A minute longer than it was given to end: what ends may still say so.
+  /// Whether the object exists. It counts until one minute after its deletion time, so that a
+  /// terminating pod can still report its status.
   private static func exists(
     _ reference: ServiceAccountClaims.Reference, _ kind: Kind, _ namespace: String,
     in view: ClusterView, _ now: WallTime
@@ -152,7 +153,7 @@ extension UserInfo {
     ["system:serviceaccounts", "system:serviceaccounts:\(namespace)"]
   }
 
-  /// The account of a service account's user; nil for another user.
+  /// The namespace and name of the service account, or nil for any other user.
   var serviceAccount: (namespace: String, name: String)? {
     let parts = name.split(byte: ":", omittingEmptySubsequences: false)
     guard parts.count == 4, parts[0] == "system", parts[1] == "serviceaccount",

@@ -1,8 +1,8 @@
 import Base
 import Objects
 
-/// Tokens whose signature was found good lately, so that a token costs one check and not one for
-/// each request. Bounded in number and in time: a key that is trusted no more is forgotten with it.
+/// Caches recently verified tokens, so that a signature is not checked on every request. The size
+/// and the lifetime are limited, so tokens of a key that is no longer trusted expire.
 struct TokenCache: Sendable {
   static let countMax = 4096
   static let lifetime = Duration.seconds(300)
@@ -18,14 +18,14 @@ struct TokenCache: Sendable {
   }
 
   private var entries: [ExactString: Entry] = [:]
-  /// Oldest first: entries end in the order in which they came.
+  /// Oldest first, which is also the order of expiry.
   private var order = Deque<(token: String, until: Instant)>()
 
   var count: Int { entries.count }
 
   subscript(token: String) -> Claims? { entries[ExactString(token)]?.claims }
 
-  /// A token whose signature is good. Claims that are not a service account's are kept out.
+  /// Caches a token with a valid signature. Claims that are not a service account's are ignored.
   mutating func put(_ token: String, claims bytes: Bytes, now: Instant) {
     let claims =
       ServiceAccountClaims(bytes).map(Claims.expiring)
@@ -37,7 +37,7 @@ struct TokenCache: Sendable {
     order.append((token, until))
   }
 
-  /// Forgets what is too old.
+  /// Removes the expired entries.
   mutating func removeExpired(_ now: Instant) {
     guard !order.isEmpty else { return }
     while let first = order.first, first.until <= now { removeFirst() }

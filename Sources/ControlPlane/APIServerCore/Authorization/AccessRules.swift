@@ -3,13 +3,13 @@ import JSON
 import Objects
 import Registry
 
-/// Who may do what: the cluster's roles and bindings, indexed by whom they bind, and kept as the
-/// view changes, so that a decision looks only at what is bound to the user.
+/// The cluster's RBAC roles and bindings, indexed by subject and updated as the view changes. A
+/// decision reads only the bindings of the user.
 struct AccessRules: Sendable {
-  /// Of Roles and ClusterRoles.
+  /// The rules of each Role and ClusterRole.
   private var rules: [ObjectKey: [PolicyRule]] = [:]
   private var clusterGrants: [Subject: [Grant]] = [:]
-  /// Of RoleBindings, by namespace.
+  /// The grants of RoleBindings, by namespace.
   private var grants: [String: [Subject: [Grant]]] = [:]
 
   /// The subject of a binding. A service account counts as a user.
@@ -20,13 +20,13 @@ struct AccessRules: Sendable {
 
   private struct Grant: Equatable {
     let binding: ObjectKey
-    /// Nil for a binding that names no role that can be.
+    /// Nil if the binding's role reference is invalid.
     let role: ObjectKey?
-    /// As the binding spells it.
+    /// The subject as it is written in the binding.
     let subject: String
   }
 
-  // MARK: - Following the view
+  // MARK: - View changes
 
   mutating func apply(_ changes: [ObjectChange]) {
     for change in changes {
@@ -69,7 +69,7 @@ struct AccessRules: Sendable {
     }
   }
 
-  /// In the order of the bindings' names, each once.
+  /// Inserts the grant in the order of binding names, unless it is already present.
   private static func insert(_ grant: Grant, into list: inout [Grant]) {
     let name = ExactString(grant.binding.name)
     let position = list.firstIndex { ExactString($0.binding.name) >= name } ?? list.count
@@ -98,7 +98,7 @@ struct AccessRules: Sendable {
     }
   }
 
-  /// The role that a binding names; nil where it can be none.
+  /// Returns the role that a binding refers to, or nil if the reference is invalid.
   static func role(of binding: JSONObject, in namespace: String) -> ObjectKey? {
     guard let name = binding["roleRef"]?["name"]?.string, !name.isEmpty else { return nil }
     switch binding["roleRef"]?["kind"]?.string {
@@ -109,9 +109,10 @@ struct AccessRules: Sendable {
     }
   }
 
-  // MARK: - Asking
+  // MARK: - Queries
 
-  /// Why it is allowed, as SubjectAccessReviews tell; nil where it is not.
+  /// Returns why the action is allowed, as a SubjectAccessReview reports it, or nil if it is not
+  /// allowed.
   func reason(_ user: UserInfo, may attributes: AccessAttributes) -> String? {
     if user.isMaster { return "" }
     var found: Grant?
@@ -123,7 +124,8 @@ struct AccessRules: Sendable {
     return found.map(Self.text)
   }
 
-  /// Every rule that holds for the user: those of the whole cluster, then those of the namespace.
+  /// Returns all rules that apply to the user: first the cluster-wide rules, then those of the
+  /// namespace.
   func rules(of user: UserInfo, in namespace: String) -> [PolicyRule] {
     var held = user.isMaster ? PolicyRule.everything : []
     visit(user, in: namespace) { _, rules in
@@ -133,10 +135,10 @@ struct AccessRules: Sendable {
     return held
   }
 
-  /// Nil where there is no such role.
+  /// Returns nil if the role does not exist.
   func rules(of role: ObjectKey) -> [PolicyRule]? { rules[role] }
 
-  /// Until `body` says that it has seen enough.
+  /// Calls `body` for each of the user's grants until it returns false.
   private func visit(
     _ user: UserInfo, in namespace: String, _ body: (Grant, [PolicyRule]) -> Bool
   ) {
@@ -164,10 +166,11 @@ struct AccessRules: Sendable {
 }
 
 extension UserInfo {
-  /// May do everything, whatever the bindings say: so that a cluster cannot be locked out of.
+  /// Whether the user may do everything regardless of bindings. This prevents a lockout from the
+  /// cluster.
   var isMaster: Bool { groups.contains("system:masters") }
 
-  /// The user that a service account's tokens speak for.
+  /// Returns the user name of a service account.
   static func serviceAccountName(_ namespace: String, _ name: String) -> String {
     "system:serviceaccount:\(namespace):\(name)"
   }

@@ -2,9 +2,9 @@ import Base
 import Objects
 import Registry
 
-/// Whether the user may do it: by RBAC, or because the user is a node.
+/// Authorizes a request with RBAC or, for a node, with the node authorizer.
 enum Authorization {
-  /// Probes come before there is anything to decide by, and tell no secrets.
+  /// Health probes arrive before any RBAC rules are loaded, and reveal no secrets.
   private static let openPaths: Set = ["/healthz", "/livez", "/readyz"]
 
   /// Marks the exchange as authorized, or throws 403.
@@ -23,7 +23,7 @@ enum Authorization {
     return nil
   }
 
-  /// Throws 403. `selector`: a list's or a watch's for fields.
+  /// Throws 403 unless the action is allowed. `selector` is the field selector of a list or watch.
   static func check(
     _ user: UserInfo, may attributes: AccessAttributes, _ serving: ServerContext,
     selector: String? = nil
@@ -36,7 +36,7 @@ enum Authorization {
     }
   }
 
-  /// What a request is, for who decides about it.
+  /// Returns the attributes of a request for authorization.
   static func attributes(of info: RequestInfo) -> AccessAttributes {
     guard let requested = info.resource else {
       return AccessAttributes(verb: info.verb.rawValue, .path(info.target.path))
@@ -47,7 +47,8 @@ enum Authorization {
     var resource = AccessAttributes.Resource(
       group: requested.group, plural: requested.plural, subresource: requested.subresource,
       namespace: requested.namespace, name: requested.name)
-    // Who may read a namespace's content by its name may be told in the namespace itself.
+    // A Namespace object counts as inside itself, so a RoleBinding in the namespace can grant
+    // access to it.
     if requested.plural == "namespaces", requested.group.isEmpty {
       resource.namespace = requested.name
     }
@@ -59,7 +60,8 @@ enum Authorization {
     return AccessAttributes(verb: info.verb.rawValue, .resource(resource))
   }
 
-  /// The one name that a list is of, so that a rule which names it allows the list.
+  /// Returns the single name that a field selector requires, so that a rule for that name allows
+  /// the list.
   private static func name(in selector: String) -> String {
     for term in selector.split(byte: ",") {
       let sides = term.split(byte: "=", omittingEmptySubsequences: true)
@@ -68,7 +70,7 @@ enum Authorization {
     return ""
   }
 
-  /// 403, as kube-apiserver words it.
+  /// Returns a 403 with kube-apiserver's message.
   static func forbidden(
     _ user: UserInfo, _ attributes: AccessAttributes, _ reason: String = ""
   ) -> APIStatus {

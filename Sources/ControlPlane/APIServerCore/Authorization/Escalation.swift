@@ -4,8 +4,8 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Nobody gives himself or others what he does not hold: what a user writes of roles and bindings
-/// is held against his own rules (apiserver registry/rbac).
+/// Prevents privilege escalation: a user may write only roles and bindings that grant permissions
+/// that the user already has (apiserver registry/rbac).
 enum Escalation {
   private static let group = "rbac.authorization.k8s.io"
 
@@ -24,7 +24,7 @@ enum Escalation {
     }
   }
 
-  /// Throws 403 for an object that grants more than the user holds, as it would be written.
+  /// Throws 403 if the object, as it would be written, grants more than the user holds.
   static func check(
     _ object: JSONObject, _ key: ObjectKey, by user: UserInfo, _ serving: ServerContext
   ) throws(APIStatus) {
@@ -51,7 +51,7 @@ enum Escalation {
     }
   }
 
-  /// The garbage collector's fields are nobody's permissions.
+  /// Compares two objects, ignoring the garbage collector's fields, which grant no permissions.
   private static func isSame(_ object: JSONObject, _ old: JSONObject) -> Bool {
     var (left, right) = (object, old)
     for name in ["ownerReferences", "finalizers", "managedFields"] {
@@ -94,7 +94,7 @@ enum Escalation {
     let held = access.rules(of: user, in: key.namespace)
     let missing = PolicyRule.missing(from: held, of: PolicyRule.rules(of: role))
     guard missing.isEmpty else { return errorMessage(user, missing) }
-    // It can gather anything.
+    // An aggregated role can collect any permission.
     if isAggregated || wasAggregated,
       !PolicyRule.missing(from: held, of: PolicyRule.everything).isEmpty
     {
@@ -126,7 +126,7 @@ enum Escalation {
     return access.reason(user, may: AccessAttributes(verb: verb, .resource(resource))) != nil
   }
 
-  /// The rules in the order of their texts.
+  /// Returns the error message, with the missing rules sorted by their text.
   private static func errorMessage(_ user: UserInfo, _ missing: [PolicyRule]) -> String {
     let groups = user.groups.map(GoText.quoted).joined(separator: " ")
     let rules = Set(missing.map(\.text)).sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }

@@ -4,11 +4,11 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Decides what a node's user may do (kube-apiserver's Node authorizer): read what the pods that
-/// are bound to the node use, and write its own Node, its Lease and its pods' status.
+/// Authorizes nodes, like kube-apiserver's Node authorizer. A node may read the objects that its
+/// pods use, and write its own Node, its Lease and its pods' status.
 ///
-/// Decided from the view's index of pods by node: a node has some hundred at most. What an object
-/// that it writes may say is for `NodeRestriction`.
+/// It uses the view's index of pods by node; a node has at most a few hundred. `NodeRestriction`
+/// checks the content of the objects that a node writes.
 struct NodeAuthorizer {
   let node: String
   let view: ClusterView
@@ -32,7 +32,8 @@ struct NodeAuthorizer {
       verbs: ["get", "list", "watch"], groups: ["node.k8s.io"], resources: ["runtimeclasses"]),
   ]
 
-  /// Why not, perhaps in no words; nil if it may. `selector`: a list's or a watch's for fields.
+  /// Returns the reason for denial, which may be empty, or nil if the action is allowed. `selector`
+  /// is the field selector of a list or watch.
   func denialReason(of attributes: AccessAttributes, selector: String?) -> String? {
     guard case .resource(let requested) = attributes.target else { return "" }
     let verb = attributes.verb
@@ -81,7 +82,8 @@ struct NodeAuthorizer {
     return denialUnlessRelated(requested)
   }
 
-  /// Leases and CSINodes: of the node's own name, which a creation says only in its body.
+  /// Checks Leases and CSINodes, which must have the node's name. A create request has the name
+  /// only in its body.
   private func denialReason(ofOwn verb: String, _ requested: AccessAttributes.Resource) -> String? {
     let isLease = requested.plural == "leases"
     let (one, what) = isLease ? ("a node lease", "node lease") : ("a CSINode", "CSINode")
@@ -135,7 +137,7 @@ struct NodeAuthorizer {
     return try? FieldSelector(parsing: selector, of: kind).required("spec.nodeName", of: kind)
   }
 
-  // MARK: - What the node's pods use
+  // MARK: - Objects that the node's pods use
 
   private func denialUnlessRelated(_ requested: AccessAttributes.Resource) -> String? {
     guard !requested.name.isEmpty else { return "No Object name found" }
@@ -172,7 +174,8 @@ struct NodeAuthorizer {
     }
   }
 
-  /// The node makes mirror pods itself: what they name says nothing.
+  /// The node's pods, without mirror pods: the node creates those itself, so their references grant
+  /// nothing.
   private var pods: [StoredObject] {
     view.pods(onNode: node).filter { $0.meta.annotations[NodeRestriction.mirrorKey] == nil }
   }
@@ -184,7 +187,7 @@ struct NodeAuthorizer {
     }
   }
 
-  /// Those behind the claims of the node's pods.
+  /// The PersistentVolumes that are bound to the claims of the node's pods.
   private var volumes: [StoredObject] {
     pods.flatMap { pod in
       PodReferences.claims(of: CoreV1.Pod(pod)).sorted().compactMap { name -> StoredObject? in
@@ -201,7 +204,7 @@ struct NodeAuthorizer {
   }
 }
 
-/// The secrets that a volume's driver is told on a node (persistentvolume VisitPVSecretNames).
+/// The secrets that a volume's driver receives on a node (persistentvolume VisitPVSecretNames).
 enum VolumeSecrets {
   private static let fields = [
     "nodeExpandSecretRef", "nodePublishSecretRef", "nodeStageSecretRef",
@@ -225,7 +228,7 @@ enum VolumeSecrets {
 }
 
 extension UserInfo {
-  /// The node that the user speaks for (auth/nodeidentifier); nil for everybody else.
+  /// The node name of a node's user (auth/nodeidentifier), or nil for any other user.
   var node: String? {
     guard groups.contains("system:nodes"), let node = name.removingPrefix("system:node:") else {
       return nil

@@ -4,25 +4,24 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Limits what a node may change in the objects that it may write (kube-apiserver's NodeRestriction
-/// admission plugin), so that a stolen node certificate changes nothing of other nodes, and draws
-/// no pods to its own.
+/// Limits what a node may change in the objects that it may write, like kube-apiserver's
+/// NodeRestriction admission plugin. A stolen node certificate then cannot affect other nodes or
+/// attract pods to its own.
 struct NodeRestriction {
   static let mirrorKey = "kubernetes.io/config.mirror"
   private let node: String
   private let view: ClusterView
 
-  /// Nil for a user who is no node.
+  /// Fails for a user that is not a node.
   init?(_ user: UserInfo?, _ serving: ServerContext) {
     guard let node = user?.node, user?.isMaster == false else { return nil }
     self.node = node
     view = serving.view
   }
 
-  // MARK: - Whose it is
+  // MARK: - Ownership
 
-  /// Throws 403 for a request about another node's Node or pod. What is not there is for the
-  /// handler to tell.
+  /// Throws 403 for a request on another node's Node or pod. The handler reports missing objects.
   func check(_ info: RequestInfo) throws(APIStatus) {
     guard let requested = info.resource, requested.group.isEmpty, !requested.name.isEmpty else {
       return
@@ -60,10 +59,10 @@ struct NodeRestriction {
     APIStatus(.forbidden(kind, name: name, reason: reason))
   }
 
-  // MARK: - What it says
+  // MARK: - Content
 
-  /// A pod as its writer sent it: a node makes only mirrors of what it runs already, which name no
-  /// other object and belong to the node alone.
+  /// Checks a pod as the client sent it. A node may create only mirror pods that reference no other
+  /// object and are owned only by the node.
   func check(newPod pod: JSONObject) throws(APIStatus) {
     let name = pod["metadata"]?["name"]?.string ?? ""
     guard pod["metadata"]?["annotations"]?[Self.mirrorKey]?.string != nil else {
@@ -88,8 +87,8 @@ struct NodeRestriction {
     }
   }
 
-  /// Why the pod's owners are not the node itself; nil if they are. Else a node could give its
-  /// pod to a ReplicaSet, which would delete a real one for it.
+  /// Returns an error message unless the node is the pod's only owner. Otherwise a node could
+  /// assign its pod to a ReplicaSet, which would then delete a real pod.
   private func ownerViolation(of pod: JSONObject) -> String? {
     let owners = pod["metadata"]?["ownerReferences"]?.array ?? []
     guard owners.count == 1, owners[0]["apiVersion"] == "v1", owners[0]["kind"] == "Node",
@@ -110,7 +109,7 @@ struct NodeRestriction {
       ? nil : "node \(node) UID mismatch: expected \(ownerUID) got \(uid)"
   }
 
-  /// Throws 403 for objects that the node may not write so.
+  /// Throws 403 if the transaction makes changes that the node may not make.
   func check(_ transaction: ObjectTransaction) throws(APIStatus) {
     for written in transaction.writtenObjects {
       let (key, old) = (written.key, view[written.key]?.json)
@@ -189,8 +188,8 @@ struct NodeRestriction {
         + "status.conditions")
   }
 
-  /// Throws 403 for a token that is not for one of the node's pods. `uid`: of the pod, as the
-  /// request names it.
+  /// Throws 403 unless the token is bound to one of the node's pods. `uid` is the pod UID in the
+  /// request.
   func check(_ claims: ServiceAccountClaims, boundTo uid: String) throws(APIStatus) {
     guard case .pod? = claims.bound else {
       throw forbidden(

@@ -5,8 +5,8 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Judges a write to a CertificateSigningRequest by its signer and its subject, which RBAC on the
-/// request's path cannot see.
+/// Checks a write to a CertificateSigningRequest against its signer and subject, which RBAC on the
+/// request path cannot see.
 struct SigningAdmission {
   let user: UserInfo
   let serving: ServerContext

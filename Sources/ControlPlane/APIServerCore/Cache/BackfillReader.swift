@@ -6,31 +6,31 @@ import Objects
 import ReconcilerKit
 import ReconcilerRuntimeCore
 
-/// Reads, behind a view that is listed already, the changes that led to it: clients of an API
-/// server that ended go on here without a gap, and the others need not wait for that.
+/// Loads the changes that preceded the initial list, in the background. Watch clients of a stopped
+/// API server can then resume here without a gap, and other clients need not wait.
 struct BackfillReader: Sendable {
-  /// Where the view began: the last revision that is read.
+  /// The revision of the list, which is the last revision to load.
   let end: Int64
   /// The changes that were read so far, up to `informer.revision`.
   private(set) var window: ChangeWindow
   private(set) var informer = Informer(Collection.registry.prefix)
-  /// Each object as its last change left it: mostly what the next one replaces.
+  /// The latest loaded version of each object, which is usually the old version in its next change.
   private var versions: [ObjectKey: PastChange.Version] = [:]
   /// Quotas that changed at `end`.
   private let quotas: [StoredObject]
   private var subtrees = SharedSubtrees.forAPIObjects
 
-  /// Reads what led to `view`, which is as it was listed at `end`, into `window`, which is empty.
+  /// Creates a reader that fills the empty `window`. `view` must be the list at revision `end`.
   init(upTo end: Int64, _ view: ClusterView, into window: ChangeWindow) {
     self.end = end
     self.window = window
     quotas = view.objects(.resourceQuota).filter { $0.modRevision == end }
   }
 
-  /// Everything is read.
+  /// Whether all changes have been loaded.
   var isFinished: Bool { informer.revision >= end }
 
-  /// Nil where nothing is left between the two revisions.
+  /// Returns nil if there are no revisions between `revision` and `end`.
   mutating func begin(after revision: Int64, _ watch: StoreWatchID) -> WatchCreateRequest? {
     guard revision < end else {
       window.restart(at: end, quotas: quotas)
@@ -43,7 +43,7 @@ struct BackfillReader: Sendable {
     return request
   }
 
-  /// `view`: it has most of the objects decoded already.
+  /// Adds events to the window. Objects that `view` has already decoded are reused.
   mutating func apply(_ events: [Event], upTo revision: Int64, _ view: ClusterView, now: Instant) {
     for change in informer.handle(events: events, upTo: revision, now: now)
     where change.revision <= end {
@@ -63,7 +63,7 @@ struct BackfillReader: Sendable {
 
   mutating func due(_ now: Instant) -> Informer.Action? { informer.dueAction(now: now) }
 
-  /// The object that the store held; nil for one that cannot be decoded.
+  /// Returns the stored version of the object, or nil if it cannot be decoded.
   private mutating func version(
     of value: KeyValue, _ key: ObjectKey, _ view: ClusterView
   ) -> PastChange.Version? {

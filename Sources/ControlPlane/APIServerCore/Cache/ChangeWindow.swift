@@ -1,17 +1,17 @@
 import Base
 import Objects
 
-/// One object's step from one revision to the next, as watches tell it later. An object of its own:
-/// a window that grows to twice its size then holds empty places of one word.
+/// One change of an object, retained for watches. It is a class so that unused capacity in the
+/// window costs only one word for each slot.
 final class PastChange: Sendable {
   let revision: Int64
   let key: ObjectKey
-  /// Nil for one that came.
+  /// Nil if the object was created.
   let old: Version?
-  /// Nil for one that went.
+  /// Nil if the object was deleted.
   let new: Version?
 
-  /// What is kept of an object to tell of it later: its text, and what selectors ask.
+  /// One version of an object: its encoded value and the fields that selectors match.
   struct Version: Sendable {
     let value: Bytes
     /// Most changes are never matched against a selector, and so need not be parsed.
@@ -32,7 +32,7 @@ final class PastChange: Sendable {
     self.new = new
   }
 
-  /// Nil for a key that is no API object's.
+  /// Fails for a key that is not an API object's.
   convenience init?(_ change: ObjectChange) {
     guard let key = (change.new ?? change.old)?.objectKey else { return nil }
     let selectable = SelectableFields[key.kind]
@@ -41,8 +41,8 @@ final class PastChange: Sendable {
       new: change.new.map { Version($0, selectable) })
   }
 
-  /// A quota as it was charged last, of which no more is known: that leaves what selectors ask as
-  /// it was.
+  /// Creates the last usage update of a quota whose previous version is unknown. Such an update
+  /// does not change the fields that selectors match.
   convenience init?(charged quota: StoredObject) {
     self.init(ObjectChange(revision: quota.modRevision, old: quota, new: quota))
   }
@@ -50,21 +50,21 @@ final class PastChange: Sendable {
   var bytes: Int { (old?.value.count ?? 0) + (new?.value.count ?? 0) + 512 }
 }
 
-/// The last changes of all objects, each with a number of its own: what a watch that lags behind,
-/// or comes with an older revision, is told from. Bounded by their number and by their bytes.
+/// The most recent changes of all objects, numbered consecutively. They serve watches that lag
+/// behind or start from an older revision. The window is limited in count and in bytes.
 struct ChangeWindow: Sendable {
-  /// Every change after it is held.
+  /// The window contains every change after this revision.
   private(set) var startRevision: Int64 = 0
-  /// The number of the oldest change that is held.
+  /// The number of the oldest change in the window.
   private(set) var first = 0
   private(set) var bytes = 0
   private var changes = Deque<PastChange>()
-  /// Changes of quotas at `startRevision` that are not held.
+  /// The number of quota changes at `startRevision` that are not in the window.
   private var evictedQuotaChanges = quotasUnknown
   private let countMax: Int
   private let bytesMax: Int
 
-  /// There may have been several.
+  /// An unknown count is treated as more than one.
   private static let quotasUnknown = 2
 
   init(countMax: Int, bytesMax: Int) {
@@ -72,15 +72,15 @@ struct ChangeWindow: Sendable {
     self.bytesMax = bytesMax
   }
 
-  /// The number that the next change gets.
+  /// The number of the next change.
   var end: Int { first + changes.count }
 
-  /// A change that is held.
+  /// The change with this number, which must be in the window.
   subscript(number: Int) -> PastChange { changes[number - first] }
 
-  /// Nothing up to `revision` can be told, until `prepend` brings it. As many numbers are left free
-  /// for that as there may be changes. `quotas`: those that changed at this revision; nil where
-  /// that is not known.
+  /// Empties the window, which then starts at `revision`. It reserves `countMax` numbers for older
+  /// changes that `prepend` may add. `quotas` are the quotas that changed at this revision, or nil
+  /// if unknown.
   mutating func restart(at revision: Int64, quotas: [StoredObject]? = nil) {
     first = end + countMax
     changes.removeAll()
@@ -92,8 +92,8 @@ struct ChangeWindow: Sendable {
     }
   }
 
-  /// Puts the changes that led to `revision`, where the window began, in front of its own: the
-  /// newest, as many as there is room for. A window that has moved on since is left as it is.
+  /// Prepends as many of the newest changes up to `revision` as fit. Does nothing if the window no
+  /// longer starts at `revision`.
   mutating func prepend(with past: ChangeWindow, upTo revision: Int64) {
     guard startRevision == revision else { return }
     var older = past.changes
@@ -121,7 +121,8 @@ struct ChangeWindow: Sendable {
     }
   }
 
-  /// The number of the first change after a revision; nil where some of them are gone.
+  /// Returns the number of the first change after `revision`, or nil if some later changes have
+  /// been evicted.
   func number(after revision: Int64) -> Int? {
     guard revision >= startRevision else { return nil }
     var (low, high) = (0, changes.count)
@@ -132,12 +133,12 @@ struct ChangeWindow: Sendable {
     return first + low
   }
 
-  /// Where a watch of a kind goes on that has been told everything up to a revision; nil where some
-  /// of it is gone. `after`: what happened up to it is not told.
+  /// Returns where a watch of `kind` resumes after `revision`, or nil if changes have been evicted.
+  /// Changes up to the returned `after` revision are not sent.
   ///
-  /// Quotas that limit one object are charged in one revision (`QuotaAdmission`). A client whose
-  /// connection broke between them knows the revision, but not all of them: it is told all again,
-  /// by a server that began at this very revision too.
+  /// All quotas that limit one object are updated in one revision (`QuotaAdmission`). A client that
+  /// disconnected between these events knows the revision but has missed some of them. So all of
+  /// them are sent again, even by a server that started at that revision.
   func resumePoint(after revision: Int64, of kind: Kind) -> (number: Int, after: Int64)? {
     guard let number = number(after: revision) else { return nil }
     guard kind == .resourceQuota else { return (number, revision) }

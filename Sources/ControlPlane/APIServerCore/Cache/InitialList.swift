@@ -5,32 +5,32 @@ import Objects
 import ReconcilerKit
 import ReconcilerRuntimeCore
 
-/// The view of an API server that starts. Other threads make objects of each page, while the store
-/// makes the next one.
+/// The initial list of an API server. Worker threads decode each page while the store produces the
+/// next one.
 ///
 ///     store --page--> ListedPage --another thread--> PageObjects --> view
 ///
-/// Nobody sees the view before it is whole. A list that is begun anew fills another one.
+/// The view is not visible until it is complete. A restarted list fills a new view.
 struct InitialList: Sendable {
   private(set) var view = ClusterView(isFullyIndexed: false)
   private(set) var changes: [ObjectChange] = []
   private(set) var unreadable: [UnreadableKey] = []
-  /// Pages are numbered on through all lists that a server begins, so that a late page of an
-  /// earlier list is told from this one's.
+  /// Page numbers continue across restarted lists, so that a late page of an earlier list can be
+  /// recognized.
   private var nextNumber: Int
   /// The first page whose objects are not in the view.
   private var nextExpectedPage: Int
-  /// Objects that were made before those of an earlier page.
+  /// The pages that were decoded before an earlier page.
   private var outOfOrderPages: [Int: [StoredObject]] = [:]
   private var hasLastPage = false
 
-  /// `earlier`: the list that was given up for this one.
+  /// `earlier` is the abandoned list that this one replaces.
   init(after earlier: InitialList?) {
     nextNumber = earlier?.nextNumber ?? 0
     nextExpectedPage = nextNumber
   }
 
-  /// Every page has come, and its objects are in the view.
+  /// Whether all pages have arrived and their objects are in the view.
   var isComplete: Bool { hasLastPage && nextExpectedPage == nextNumber }
 
   mutating func page(
@@ -45,7 +45,7 @@ struct InitialList: Sendable {
     guard page.number >= nextExpectedPage else { return }
     outOfOrderPages[page.number] = page.objects
     unreadable += page.unreadable
-    // In the order of the keys, in which the view takes them fastest.
+    // The view inserts objects fastest in key order.
     while let objects = outOfOrderPages.removeValue(forKey: nextExpectedPage) {
       nextExpectedPage += 1
       for object in objects {
@@ -56,15 +56,14 @@ struct InitialList: Sendable {
   }
 }
 
-/// A page of an API server's first list, as the store gave it.
+/// An undecoded page of an API server's initial list.
 public struct ListedPage: Sendable {
   fileprivate let number: Int
   fileprivate let values: [KeyValue]
   fileprivate let subtrees: Guarded<SharedSubtrees>
 
-  /// Checks each text's form and finds the object's uid, owners and node in it; the JSON is parsed
-  /// at the first look. This is most of the work of an API server's start, and any thread may do
-  /// it.
+  /// Checks the syntax of each value and extracts the object's UID, owners and node. The JSON is
+  /// fully parsed on first access. This is most of the work at startup, and any thread may do it.
   public func objects() -> PageObjects {
     var objects: [StoredObject] = []
     var unreadable: [UnreadableKey] = []

@@ -2,15 +2,15 @@ import Base
 import Objects
 import ReconcilerKit
 
-/// The index finds the objects of a kind that have a label with a certain value.
+/// Finds the objects of a kind by label value.
 ///
-/// It covers only the labels by which somebody has selected among many objects. So a start parses
-/// nothing for it, and labels that nobody selects by cost no memory. The first such list goes
-/// through all objects, while the label is indexed in slices beside it.
+/// Only labels that have been used to select among many objects are indexed. So startup parses
+/// nothing for the index, and other labels cost no memory. The first such list scans all objects,
+/// while the label is indexed incrementally.
 struct ObjectLabelIndex: Sendable {
-  /// So many pairs of a kind and a label's key are indexed.
+  /// The maximum number of indexed pairs of kind and label key.
   static let columnCountMax = 32
-  /// A column gives way to another only at this age, so that two never drive each other out.
+  /// A column is evicted only after this age, so that two columns cannot keep evicting each other.
   private static let ageMin = Duration.seconds(60)
 
   /// The oldest column comes first.
@@ -20,9 +20,9 @@ struct ObjectLabelIndex: Sendable {
     let kind: Kind
     let label: String
     let createdAt: Instant
-    /// The objects of each value are in the order of their keys.
+    /// The objects for each label value, in key order.
     var objects: [String: [StoredObject]] = [:]
-    /// While the column is filled, it holds the objects up to this key. It is nil afterwards.
+    /// The last key that has been indexed, or nil once the column is complete.
     var filledUpTo: Bytes? = Bytes()
 
     mutating func apply(_ change: ObjectChange) {
@@ -43,11 +43,11 @@ struct ObjectLabelIndex: Sendable {
     }
   }
 
-  /// A column waits for its next slice.
+  /// Whether a column is still being filled.
   var isDue: Bool { columns.contains { $0.filledUpTo != nil } }
 
-  /// Returns the fewest objects that hold all of the scope's, in the order of their keys. It
-  /// returns nil if the selector asks for no value of an indexed label.
+  /// Returns the smallest indexed superset of the scope's objects, in key order, or nil if the
+  /// selector requires no value of an indexed label.
   func candidates(of scope: ObjectScope) -> ArraySlice<StoredObject>? {
     guard !columns.isEmpty else { return nil }
     var fewest: ArraySlice<StoredObject>?
@@ -65,7 +65,7 @@ struct ObjectLabelIndex: Sendable {
     return fewest
   }
 
-  /// A list of this scope had to look at many objects, so one more of its labels is indexed.
+  /// Starts indexing one more label of a scope whose list had to scan many objects.
   mutating func requestIndex(_ scope: ObjectScope, now: Instant) {
     let labels = scope.selector.labels.requiredValues.map(\.key)
     guard !isDue, let label = labels.first(where: { column(scope.kind, $0) == nil }) else { return }
@@ -104,7 +104,7 @@ struct ObjectLabelIndex: Sendable {
   }
 }
 
-/// These searches are for objects that are in the order of their keys.
+/// Binary searches over objects that are sorted by key.
 extension ArraySlice<StoredObject> {
   /// Returns the index of the first object whose key is greater.
   func index(after key: Bytes) -> Int { partitionPoint { $0 <= key } }

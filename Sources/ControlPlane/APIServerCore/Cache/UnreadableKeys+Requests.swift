@@ -6,8 +6,8 @@ import ReconcilerKit
 import Schemas
 
 extension UnreadableKeys {
-  /// Handles an authorized request that depends on an unreadable key: deletes the key if the
-  /// request asks for that, and throws 500 otherwise. Returns nil for all other requests.
+  /// Handles an authorized request that depends on an unreadable key: deletes the key for a delete
+  /// request, and throws 500 otherwise. Returns nil for all other requests.
   func verdict(_ exchange: Exchange, _ serving: ServerContext) throws(APIStatus) -> HandlerAction? {
     guard count > 0, let requested = exchange.info.resource else { return nil }
     let definition = ObjectKey(
@@ -67,7 +67,8 @@ extension UnreadableKeys {
       && other.namespace == key.namespace && verb != .delete && verb != .deletecollection
   }
 
-  /// Deletes the key at once. Finalizers and admission do not apply, because they need the object.
+  /// Deletes the key immediately. Finalizers and admission do not apply, because they need the
+  /// object.
   private func delete(
     _ entry: UnreadableKey, at key: ObjectKey, _ exchange: Exchange, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {

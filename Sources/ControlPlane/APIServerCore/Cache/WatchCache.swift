@@ -6,29 +6,29 @@ import Objects
 import ReconcilerKit
 import ReconcilerRuntimeCore
 
-/// One object's step from one revision to the next.
+/// A change of one object at one revision.
 struct ObjectChange: Sendable {
   let revision: Int64
-  /// Nil for one that came.
+  /// Nil if the object was created.
   let old: StoredObject?
-  /// Nil for one that went.
+  /// Nil if the object was deleted.
   let new: StoredObject?
 }
 
-/// Every API object at one revision, followed by one informer of `/registry/`, and the changes that
-/// led there.
+/// The API server's cache: all API objects at one revision, updated by one informer for
+/// `/registry/`, and their recent changes.
 ///
-///     listing --> listed, making objects --> ready, reading the past --> ready
+///     listing --> listed, decoding --> ready, loading past changes --> ready
 ///
-/// The list is of the store's present revision, and an object's text is parsed at the first look,
-/// so that an API server answers as soon as it can. Afterwards `BackfillReader` reads the changes that
-/// led there. Only watches that go on from an older revision wait for them.
+/// The list is at the store's current revision and objects are parsed on first access, so that the
+/// API server can serve as early as possible. `BackfillReader` then loads the earlier changes. Only
+/// watches that resume from an older revision wait for them.
 struct WatchCache: Sendable {
   struct Limits: Equatable, Sendable {
-    /// How far before the view the past is read.
+    /// The number of revisions before the view whose changes are loaded.
     var pastRevisions: Int64 = 20_000
     var changesMax = 20_000
-    /// Of the objects' text, in the window of changes.
+    /// The maximum size of the encoded objects in the change window.
     var changeBytesMax = 32 << 20
   }
 
@@ -40,30 +40,31 @@ struct WatchCache: Sendable {
   private let crashContext: CrashContext
   private let limits: Limits
   private var informer = Informer(Collection.registry.prefix)
-  /// Nil once it is read.
+  /// Nil once the past changes are loaded.
   private var past: BackfillReader?
-  /// What the view's objects have alike.
+  /// The JSON subtrees that the view's objects share.
   private let subtrees = Guarded(SharedSubtrees.forAPIObjects)
-  /// Until its view is whole.
+  /// Nil once the initial list is complete.
   private var initialList: InitialList? = InitialList(after: nil)
 
-  /// A wish of the cache to its owner, or news of its view.
+  /// An action that the cache requests from its owner, or an update of its view.
   enum Action: Sendable {
-    /// Ask for these keys, and make objects of the page before them; there is none where a list
-    /// begins, or only mends the view.
+    /// Request these keys, and decode the previous page. There is no page at the start of a list or
+    /// during a relist.
     case list(RangeRequest, ListedPage?)
-    /// Make objects of the first list's last page.
+    /// Decode the last page of the initial list.
     case decodeObjects(ListedPage)
-    /// The view has all of a list, and is to be followed from here on.
+    /// A list is complete, and the watch must start from here.
     case listed(Update)
     case changed(Update)
     case requestProgress(StoreWatchID)
   }
 
-  /// What the cache has been told: the window has the same at its end.
+  /// The changes that were applied to the view. The window ends with the same changes.
   struct Update: Sendable {
     var changes: [ObjectChange]
-    /// Listed again: what happened between is not known step by step, and the window begins here.
+    /// Whether the changes come from a list. The individual changes in between are then unknown,
+    /// and the window restarts here.
     var isRelist = false
   }
 
@@ -74,16 +75,16 @@ struct WatchCache: Sendable {
     informer.accumulatesPages = false
   }
 
-  /// Everything up to it is in the view; 0 until the first list is.
+  /// The revision of the view, or 0 until the initial list is complete.
   var revision: Int64 { isReady ? informer.revision : 0 }
   var nextDue: Instant? {
     [informer.nextDue, past?.informer.nextDue].compactMap { $0 }.min()
   }
 
-  /// The view is as new as the store was when the cache began.
+  /// Whether the view is at least as new as the store was when the cache started.
   var isReady: Bool { initialList == nil }
 
-  // MARK: - Listing and following
+  // MARK: - Listing and watching
 
   mutating func beginListing() -> Action? { action(informer.startListing()) }
 
@@ -101,7 +102,7 @@ struct WatchCache: Sendable {
     action(informer.handle(delivery, now: now, random: &random))
   }
 
-  /// Says which step is due because time has passed, without any word from the store.
+  /// Returns the actions whose timers have expired.
   mutating func due(_ now: Instant) -> [Action] {
     [informer.dueAction(now: now), past?.due(now)].compactMap { $0.flatMap { action($0) } }
   }
@@ -130,7 +131,7 @@ struct WatchCache: Sendable {
     }
   }
 
-  /// Nil until the objects of the first list's last page are there.
+  /// Adds a decoded page. Returns nil until the initial list is complete.
   mutating func handle(_ page: PageObjects) -> Update? {
     initialList?.add(page)
     guard let first = initialList, first.isComplete else { return nil }
@@ -146,24 +147,25 @@ struct WatchCache: Sendable {
     return Update(changes: changes, isRelist: true)
   }
 
-  /// Goes one slice further with a label that is being indexed.
+  /// Indexes the next slice of objects for a label that is being indexed.
   mutating func fillLabelIndex() { labels.fillSlice(from: view) }
 
-  /// Somebody waits for this revision, which the store has.
+  /// Records that a request is waiting for this revision, which the store has reached.
   mutating func requestRevision(_ revision: Int64) { informer.requireRevision(revision) }
 
-  // MARK: - The past
+  // MARK: - Past changes
 
-  /// `BackfillReader` has not finished: a watch from a revision that the window lacks must wait.
+  /// Whether `BackfillReader` is still running. A watch from a revision before the window must then
+  /// wait.
   var isBackfilling: Bool { past != nil }
 
-  /// The view was just listed: what led there is to be read.
+  /// Prepares to load the changes that preceded the list that has just finished.
   mutating func prepareBackfill() {
     let empty = ChangeWindow(countMax: limits.changesMax, bytesMax: limits.changeBytesMax)
     past = BackfillReader(upTo: window.startRevision, view, into: empty)
   }
 
-  /// Begins to read what happened before the view; nil if nothing did.
+  /// Starts loading the changes before the view's revision. Returns nil if there are none.
   mutating func startBackfill(_ watch: StoreWatchID) -> WatchCreateRequest? {
     backfill(after: max(0, (past?.end ?? 0) - limits.pastRevisions), watch)
   }
@@ -181,13 +183,14 @@ struct WatchCache: Sendable {
     past = nil
   }
 
-  /// The watch that the view follows.
+  /// The watch that updates the view.
   var watch: StoreWatchID? { informer.watch }
 
-  /// The watch that reads the past, if one does.
+  /// The watch that loads past changes, if any.
   var backfillWatch: StoreWatchID? { past?.informer.watch }
 
-  /// `watch`: for the case that some of the past is gone, and the rest is to be read.
+  /// `watch` is the ID for a new watch, in case the oldest changes were compacted and the rest must
+  /// be loaded.
   mutating func handle(
     past delivery: StoreDelivery, watch: StoreWatchID, now: Instant
   ) -> WatchCreateRequest? {
@@ -196,8 +199,8 @@ struct WatchCache: Sendable {
       past?.apply(events, upTo: revision, view, now: now)
       if past?.isFinished == true { finishBackfill() }
       return nil
-    // A compaction keeps the store's state at `oldest`, but not the one before it: changes come
-    // with what they replaced from the next revision on.
+    // A compaction keeps the state at `oldest` but not the one before it, so previous values are
+    // available only from the next revision.
     case .compacted(let oldest): return backfill(after: oldest, watch)
     case .ended:
       past = nil
@@ -205,8 +208,8 @@ struct WatchCache: Sendable {
     }
   }
 
-  /// Kinds that are answered as their text, and whose content no admission asks for. Events are
-  /// selected by what they say, many at a time.
+  /// Kinds that are served as stored text and whose content admission never reads. Events are not
+  /// included, because they are selected by content in large numbers.
   static let kindsAsText: Set<Kind> = [.configMap, .customResourceDefinition, .secret]
 
   /// Returns the unreadable keys that were found since the last call.

@@ -4,14 +4,14 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// A webhook cannot be called at all.
+/// The error for a failed webhook call.
 struct UnreachableWebhook: Error, Equatable {
-  /// This is worded as Go's client does: `Post "https://...": service "a" not found`.
+  /// The message, in the format of Go's client: `Post "https://...": service "a" not found`.
   let text: String
 }
 
 extension OutboundCall {
-  /// Makes the POST to the webhook that a `clientConfig` names. The caller adds the body.
+  /// Creates the POST request to the webhook in `clientConfig`. The caller adds the body.
   init(
     clientConfig: JSONObject, timeoutSeconds: Int64, in view: ClusterView, random: inout PRNG
   ) throws(UnreachableWebhook) {
@@ -49,12 +49,12 @@ extension OutboundCall {
     ]
   }
 
-  /// This names the call in messages. A Service is named with its own port, not its endpoint's.
+  /// The URL for error messages. For a Service it has the Service's port, not the endpoint's.
   var url: String {
     "https://\(host.contains(":") ? "[\(host)]" : host):\(servicePort ?? port)\(target)"
   }
 
-  /// Returns the body of an answer of success. Throws what client-go says of any other outcome.
+  /// Returns the body of a successful response. Otherwise throws an error with client-go's message.
   func body(of outcome: Outcome) throws(UnreachableWebhook) -> Bytes {
     switch outcome {
     case .failed(let reason): throw UnreachableWebhook(text: "Post \"\(url)\": \(reason)")

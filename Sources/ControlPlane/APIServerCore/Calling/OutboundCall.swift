@@ -1,26 +1,26 @@
 public import Base
 public import HTTP
 
-/// A request that the API server makes over HTTPS for one of its own: to a webhook, or to an issuer
-/// of tokens. The server's certificate is always verified.
+/// An HTTPS request from the API server to a webhook or a token issuer. The server's certificate is
+/// always verified.
 public struct OutboundCall: Hashable, Sendable {
-  /// This is the host that the server's certificate must name.
+  /// The host name that the server's certificate must contain.
   public var host: String
-  /// The call goes to this address or name if there is one, as for a Service, and else to `host`.
+  /// The address or name to connect to, such as a Service's endpoint. If it is nil, `host` is used.
   public var address: String?
   public var port: Int
-  /// Messages name this port if a Service is called, whose endpoint listens on `port`.
+  /// The Service port for error messages. The endpoint itself listens on `port`.
   var servicePort: Int?
-  /// It holds the path and the query, percent-encoded.
+  /// The path and query, percent-encoded.
   public var target: String
-  /// The authorities that vouch for the server, in PEM. Where it is empty, the system's count.
+  /// The PEM CA bundle for the server. If it is empty, the system roots are used.
   public var caBundle = Bytes()
   /// The URL of a call that may go through the host's HTTP proxy. Webhooks are called directly.
   public var externalURL: URL?
   public var method = "POST"
   public var fields = HeaderFields()
   public var body = Bytes()
-  /// It counts from the dialling to the answer's last byte.
+  /// The time limit from dialing to the last byte of the response.
   public var timeout = Duration.seconds(10)
 
   public init(host: String, port: Int, target: String) {
@@ -31,7 +31,8 @@ public struct OutboundCall: Hashable, Sendable {
 
   public enum Outcome: Hashable, Sendable {
     case responded(APIResponse)
-    /// No whole answer came. The reason is in Go's words: `context deadline exceeded`.
+    /// No complete response arrived. The reason is Go's message, such as `context deadline
+    /// exceeded`.
     case failed(String)
   }
 }

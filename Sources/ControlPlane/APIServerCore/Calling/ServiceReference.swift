@@ -16,13 +16,13 @@ struct ServiceReference: Equatable, Sendable {
     port = Int(service["port"]?.int64 ?? 443)
   }
 
-  /// The server's certificate must bear this name, wherever it is reached.
+  /// The name that the server's certificate must contain, whichever address is used.
   var host: String { "\(name).\(namespace).svc" }
 
   /// Picks one of the Service's ready endpoints, or returns its external name.
   ///
-  /// Any endpoint counts, be it a pod or an address that was written by hand. The certificate
-  /// decides whether it is the right server, and only an administrator names its authority.
+  /// Any endpoint qualifies, whether it is a pod or a manually added address. The certificate
+  /// authenticates the server, and only an administrator can set its CA.
   func endpoint(
     in view: ClusterView, random: inout PRNG
   ) throws(UnreachableWebhook) -> (address: String, port: Int) {

@@ -5,12 +5,11 @@ import Objects
 import ReconcilerKit
 import Schemas
 
-/// One call to a definition's webhook, which turns objects into another version
-/// (apiextensions.k8s.io ConversionReview).
+/// One call to a CRD's conversion webhook (apiextensions.k8s.io ConversionReview).
 struct Conversion: Sendable {
-  /// One call carries at most this many objects.
+  /// The maximum number of objects in one call.
   static let objectsMax = 100
-  /// No further object is added to a call of this many bytes.
+  /// No more objects are added once a call reaches this size.
   static let bytesMax = 1 << 20
   private static let timeoutSeconds: Int64 = 30
 
@@ -24,7 +23,7 @@ struct Conversion: Sendable {
   let call: OutboundCall
   private let uid: String
 
-  /// Throws 500 where the webhook cannot be reached. There is at least one object.
+  /// Throws 500 if the webhook cannot be reached. `objects` must not be empty.
   init(
     _ objects: [JSONObject], to apiVersion: String, by definition: CustomDefinition,
     in view: ClusterView, random: inout PRNG
@@ -57,7 +56,7 @@ struct Conversion: Sendable {
 
   var shellRequest: ShellRequest { .call([call]) }
 
-  /// Returns the converted objects in their order; throws 500 for an answer that is of no use.
+  /// Returns the converted objects in order. Throws 500 for an invalid response.
   func objects(in shellResponse: ShellResponse) throws(APIStatus) -> [JSONObject] {
     let response = try response(in: shellResponse)
     guard response["uid"]?.string == uid else {
@@ -150,7 +149,7 @@ extension Conversion {
       by: custom.definition, in: view, random: &random)
   }
 
-  /// Returns the states that were asked about, each with its converted text.
+  /// Returns the original states, each with its converted value.
   func states(_ originals: [ObjectState], in shellResponse: ShellResponse) throws(APIStatus)
     -> [ObjectState]
   {

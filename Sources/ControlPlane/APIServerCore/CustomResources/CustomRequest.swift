@@ -4,9 +4,9 @@ public import Objects
 import ReconcilerKit
 import Schemas
 
-/// Leads a request for a custom resource to the handlers that serve every kind.
+/// Routes a request for a custom resource to the generic handlers.
 enum CustomRequest {
-  /// Returns nil for a group that is built in and has no such definition.
+  /// Returns nil for a built-in group that has no such CRD.
   static func verdict(
     _ exchange: inout Exchange, _ serving: ServerContext, _ context: inout PlanContext
   ) throws(APIStatus) -> HandlerAction? {
@@ -30,7 +30,7 @@ enum CustomRequest {
     }
   }
 
-  /// Refuses paths and verbs in the words of Kubernetes' handler for custom resources.
+  /// Rejects invalid paths and verbs with the messages of Kubernetes' custom resource handler.
   private static func checkPath(
     _ requested: RequestInfo.ResourceRequest, of resource: Resource, _ verb: RequestInfo.Verb
   ) throws(APIStatus) {
@@ -52,19 +52,19 @@ enum CustomRequest {
   }
 }
 
-/// Holds the state of a request for a custom resource or a definition, between its waits.
+/// The state of a request for a custom resource or a CRD while it waits.
 struct CustomProgress: Sendable {
-  /// A read waits for these objects.
+  /// The read that is waiting for conversion.
   var reading: PendingRead?
-  /// A write has had the stored object of this revision converted, or waits for that.
+  /// The conversion of the stored object that a write modifies. `json` is nil while it is pending.
   var current: (revision: Int64, conversion: Conversion, json: JSONObject?)?
-  /// A write waits until what it stores is in the storage version.
+  /// The commit that is waiting for conversion to the storage version.
   var storing: (commit: PendingCommit, key: ObjectKey, conversion: Conversion)?
-  /// The answer to a write that waits is to have these warnings.
+  /// The warnings for the response of a waiting write.
   var warnings: [String] = []
-  /// A definition is being written, and this makes the answer.
+  /// The CRD that is being written, and the closure that builds the response.
   var definition: (name: String, answer: @Sendable (Int64) -> APIResponse)?
-  /// A definition has been written, and this is the answer once it is settled.
+  /// The CRD that has been written, and the response to send once it is reconciled.
   var reconciling: (name: String, response: APIResponse)?
 }
 
@@ -85,7 +85,7 @@ extension Exchange {
     if found !== requested.resource { resolved = RequestInfo(info, resource: found) }
   }
 
-  /// Changes what the request keeps.
+  /// Updates the request's custom resource state.
   mutating func withCustom(_ change: (inout CustomProgress) -> Void) {
     var progress = custom.take() ?? CustomProgress()
     change(&progress)

@@ -3,8 +3,8 @@ import JSON
 import Objects
 import Schemas
 
-/// Custom objects in answers. The registry stores their members in the order of their names, as
-/// Kubernetes answers them, so that most are copied as they are.
+/// Encodes custom objects for responses. The registry stores their fields sorted by name, as
+/// Kubernetes returns them, so most can be copied unchanged.
 extension ObjectState {
   private static let versionStart = Bytes("{\"apiVersion\":\"")
   private static let uidStart = Bytes("\"uid\":\"")
@@ -12,8 +12,8 @@ extension ObjectState {
   /// The last member of the metadata is `"uid":"…"`, with a UUID of 36 characters.
   private static let uidBytes = 44
 
-  /// Tells by its first bytes whether the text is of this version. A text that another writer laid
-  /// out differently is never said to be.
+  /// Checks the first bytes to see whether the value has this version. Returns false for a value
+  /// that another writer formatted differently.
   private func hasVersionPrefix(as custom: CustomVersion) -> Bool {
     guard value.hasPrefix(Self.versionStart) else { return false }
     let rest = value.array.dropFirst(Self.versionStart.count)
@@ -33,7 +33,7 @@ extension ObjectState {
     return json
   }
 
-  /// Writes the whole object. Items of lists have `apiVersion` and `kind` too.
+  /// Writes the complete object. List items also have `apiVersion` and `kind`.
   func write(as custom: CustomVersion, into buffer: inout ByteBuffer) {
     // An object that is newer than its definition has its defaults already, so it is copied.
     guard revision > custom.definition.object.modRevision, custom.definition.webhook == nil,

@@ -7,16 +7,16 @@ import Schemas
 struct PendingRead: Sendable {
   let custom: CustomVersion
   var states: [ObjectState]
-  /// It makes the answer of the converted states.
+  /// Builds the response from the converted states.
   let finish: @Sendable ([ObjectState]) throws(APIStatus) -> HandlerAction
-  /// The states before this place are in the reader's version, or are being asked about.
+  /// The states before this index are already in the requested version or are being converted.
   var next = 0
-  /// The call under way is about the states at these places.
+  /// The call in flight, and the indexes of the states that it converts.
   var inFlight: (places: [Int], conversion: Conversion)?
 }
 
 extension ReadHandler {
-  /// Answers with `finish` once every state is in the version of `custom`.
+  /// Responds with `finish` once every state is in the version of `custom`.
   static func converting(
     _ states: [ObjectState], to custom: CustomVersion, _ exchange: inout Exchange,
     _ serving: ServerContext,
@@ -26,7 +26,7 @@ extension ReadHandler {
       PendingRead(custom: custom, states: states, finish: finish), &exchange, serving)
   }
 
-  /// Takes the webhook's answer; returns nil for a read that waits for none.
+  /// Continues a read with the webhook's response. Returns nil if the read is not waiting for one.
   static func resume(_ exchange: inout Exchange, _ serving: ServerContext) throws(APIStatus)
     -> HandlerAction?
   {
@@ -37,7 +37,7 @@ extension ReadHandler {
       let converted = try conversion.states(indexes.map { read.states[$0] }, in: shellResponse)
       for (position, state) in zip(indexes, converted) { read.states[position] = state }
     } catch {
-      // Thrown, it would be tried again with a fresher view.
+      // A thrown error would be retried with a fresher view.
       return .respond(error.response)
     }
     return try convertNextBatch(read, &exchange, serving)

@@ -3,14 +3,14 @@ import Objects
 import ReconcilerKit
 import Schemas
 
-/// Holds what a webhook has converted for one watch: the objects that it is about to be told.
+/// The webhook conversion results for the objects that one watch is about to send.
 struct WatchConversions: Sendable {
   private let custom: CustomVersion
-  /// They are keyed by the stored text.
+  /// The converted values, by stored value.
   private var converted: [Bytes: Bytes] = [:]
   private var inFlight: (states: [ObjectState], conversion: Conversion)?
 
-  /// The next objects or changes of a watch, as many as one call of the webhook takes.
+  /// The next objects or changes of a watch, as many as fit in one webhook call.
   struct Batch {
     private(set) var count = 0
     fileprivate var states: [ObjectState] = []
@@ -32,7 +32,7 @@ struct WatchConversions: Sendable {
         let versions = [change.new, change.old].compactMap { $0 }.filter {
           scope.selector.matches(change.key, $0.attributes)
         }
-        // A selector of custom fields has to see both sides. Else only one is told.
+        // A selector on custom fields needs both versions. Otherwise only one is sent.
         for version in scope.selector.fields.hasCustomFields ? versions[...] : versions.prefix(1) {
           add(ObjectState(change.key, version.value, revision: change.revision))
         }
@@ -57,8 +57,8 @@ struct WatchConversions: Sendable {
 
   var isConverting: Bool { inFlight != nil }
 
-  /// Returns what is to be asked before the batch can be told; nil where nothing is. What was
-  /// converted for earlier batches is dropped.
+  /// Returns the webhook call that is needed before the batch can be sent, or nil if none is.
+  /// Discards the results of earlier batches.
   mutating func request(
     for batch: Batch, in view: ClusterView, seed: UInt64
   ) throws(APIStatus) -> ShellRequest? {

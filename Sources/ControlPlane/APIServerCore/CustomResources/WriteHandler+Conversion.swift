@@ -5,11 +5,11 @@ import ReconcilerKit
 import Registry
 import Schemas
 
-/// A custom object is changed in the version that the path names, whichever it is stored in.
+/// A custom object is modified in the version in the request path, whatever its storage version.
 ///
 ///     stored --conversion--> served --admission, validation--> served --conversion--> stored
 extension WriteHandler {
-  /// Writes as for any kind, and has a webhook convert what is to be stored.
+  /// Performs a generic write, and calls the webhook to convert the result to the storage version.
   static func verdict(
     _ custom: CustomVersion, _ exchange: inout Exchange, _ serving: ServerContext,
     _ context: inout PlanContext
@@ -52,8 +52,8 @@ extension WriteHandler {
 }
 
 extension WriteRequest {
-  /// Makes `current` show a custom object in the path's version. Returns a verdict where a webhook
-  /// has to be asked for that, or has failed.
+  /// Converts `current` to the version in the request path. Returns a verdict if that needs a
+  /// webhook call or the call has failed.
   mutating func convertCurrent(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction? {
     guard let custom = target.kind.custom, !target.name.isEmpty, let stored = current else {
       return nil

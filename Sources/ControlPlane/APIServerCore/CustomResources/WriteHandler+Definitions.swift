@@ -3,11 +3,11 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// A write of a CustomResourceDefinition is answered once the definition is settled: its names are
-/// judged, and one without objects is gone. So its kind is served as soon as its writer asks, also
-/// where no controller manager runs.
+/// A write of a CustomResourceDefinition gets its response only after the CRD is reconciled: its
+/// names are checked, and a deleted CRD without objects is removed. So its kind is served
+/// immediately, even without a controller manager.
 extension WriteHandler {
-  /// Deleting the objects is left to the reconciler, and so is what is contested for longer.
+  /// Deleting the objects, and anything that needs more steps, is left to the reconciler.
   private static let reconcileStepsMax = 4
 
   static func definitionVerdict(

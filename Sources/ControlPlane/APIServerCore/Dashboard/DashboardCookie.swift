@@ -1,11 +1,12 @@
 import Base
 public import HTTP
 
-/// The cookie of a browser that has signed in to the page. It holds half of the session's secret.
+/// The cookie of a browser that has signed in to the dashboard. It holds half of the session
+/// secret.
 ///
-/// A browser sends a cookie to every port of its host, and so also to a pod behind `port-forward`.
-/// The other half therefore travels in the header `Keelson-Page-Key`. The page keeps that half in
-/// its origin's storage, and no other site can send the header, since no answer allows it (CORS).
+/// A browser sends a cookie to every port of a host, including a pod behind `port-forward`. So the
+/// other half is sent in the `Keelson-Page-Key` header. The dashboard keeps it in its origin's
+/// storage, and other sites cannot send the header because no response allows it (CORS).
 public struct DashboardCookie: Sendable {
   /// `__Host-` keeps other hosts of the domain from setting the cookie (RFC 6265bis §4.1.3.2).
   private static let namePrefix = "__Host-keelson-page-"
@@ -21,7 +22,7 @@ public struct DashboardCookie: Sendable {
     fields = request.fields
   }
 
-  /// This is the session's whole secret, or nil if the request lacks one of its halves.
+  /// The complete session secret, or nil if the request lacks either half.
   public var sessionSecret: String? {
     guard let pair = Self.pairs(in: fields).first(where: { $0.hasPrefix(name + "=") }),
       let key = fields[Self.keyField]
@@ -50,6 +51,6 @@ public struct DashboardCookie: Sendable {
 }
 
 extension APIRequest {
-  /// The request claims to belong to a session of the page. A cookie alone claims nothing.
+  /// Whether the request claims a dashboard session. A cookie alone does not.
   public var hasPageKey: Bool { fields[DashboardCookie.keyField] != nil }
 }

@@ -2,25 +2,25 @@ public import Base
 import HTTP
 import JSON
 
-/// The credentials with which a link to the page was asked for.
+/// The credentials that were used to request a dashboard link.
 ///
-/// Each request of the resulting session is authenticated as if it had shown them itself. So a
-/// session ends when its token expires or is revoked, and impersonates only while RBAC allows that.
+/// Each request of the resulting session is authenticated with these credentials. So a session ends
+/// when its token expires or is revoked, and can impersonate only while RBAC allows it.
 public struct DashboardCredentials: Equatable, Sendable {
   private static let version: JSONValue = 1
 
   private let certificate: ClientCertificate?
   private let fields: [HeaderField]
-  /// The link or session is not believed from this time on.
+  /// The time at which the link or session expires.
   public private(set) var expiry = WallTime(milliseconds: 0)
 
-  /// Takes the request's credentials. They are expired until `expiring` gives them a lifetime.
+  /// Copies the request's credentials. They are expired until `expiring` gives them a lifetime.
   public init(of request: APIRequest) {
     certificate = request.certificate
     fields = request.fields.filter(Self.isCredential)
   }
 
-  /// Returns the same credentials with a new lifetime, which ends with the certificate at latest.
+  /// Returns the same credentials with a new lifetime, which ends no later than the certificate's.
   public func expiring(seconds: Int64, from now: WallTime) -> DashboardCredentials {
     let requestedExpiry = WallTime(milliseconds: now.milliseconds + seconds * 1000)
     var credentials = self
@@ -28,8 +28,9 @@ public struct DashboardCredentials: Equatable, Sendable {
     return credentials
   }
 
-  /// Returns the request with these credentials instead of its own. A browser that shows a client
-  /// certificate stays that certificate's user, since pods' pages can load under it unconfined.
+  /// Returns the request with these credentials instead of its own. A browser that presents a
+  /// client certificate keeps that identity, because pages from pods can load under it without a
+  /// sandbox.
   public func applied(to request: APIRequest) -> APIRequest {
     guard request.certificate == nil else { return request }
     var request = request
@@ -44,7 +45,7 @@ public struct DashboardCredentials: Equatable, Sendable {
 
   // MARK: - The stored form
 
-  /// The JSON text may hold a bearer token, so it has to be sealed before it is stored.
+  /// The JSON encoding. It may contain a bearer token, so it must be encrypted before it is stored.
   public var encoded: Bytes {
     let pairs = fields.map { JSONValue.array([.string($0.name.text), .string($0.value.text)]) }
     let json: JSONValue = [
@@ -54,7 +55,7 @@ public struct DashboardCredentials: Equatable, Sendable {
     return Bytes(json.text())
   }
 
-  /// Fails for a text that `encoded` of this version has not written.
+  /// Fails unless the text was written by `encoded` in this version.
   public init?(decoding text: Bytes) {
     guard let json = try? JSONValue(untrusted: text), json["version"] == Self.version,
       let milliseconds = json["expiry"]?.int64, let pairs = json["fields"]?.array

@@ -1,15 +1,15 @@
 public import ReconcilerKit
 public import Registry
 
-/// A request for a path below `/page`, which the core hands to the shell once it knows who asks.
+/// A request for a path below `/page`, which the core hands to the shell after authentication.
 ///
-/// It is not authorized yet, because a browser needs the page's files before it can sign in.
-/// Whoever answers it asks `check` or `allows` before showing anything of the cluster.
+/// It is not authorized yet, because a browser needs the dashboard's files before it can sign in.
+/// The handler must call `check` or `allows` before it returns any cluster data.
 public struct DashboardRequest: Sendable {
   public let request: APIRequest
   public let target: APIRequestTarget
   public let user: UserInfo
-  /// The view holds every API object, whatever the user may read.
+  /// All API objects, regardless of what the user may read.
   public let view: ClusterView
   private let access: AccessRules
 
@@ -26,12 +26,12 @@ public struct DashboardRequest: Sendable {
         access: serving.access))
   }
 
-  /// Tells whether RBAC lets the user do this.
+  /// Whether RBAC allows the user this action.
   public func allows(_ attributes: AccessAttributes) -> Bool {
     access.reason(user, may: attributes) != nil
   }
 
-  /// Throws 403 unless RBAC lets the user do this.
+  /// Throws 403 unless RBAC allows the user this action.
   public func check(_ attributes: AccessAttributes) throws(APIStatus) {
     guard allows(attributes) else { throw Authorization.forbidden(user, attributes) }
   }

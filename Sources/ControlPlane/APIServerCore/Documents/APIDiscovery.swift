@@ -4,10 +4,10 @@ import JSON
 import Objects
 import Schemas
 
-/// What the API serves, as clients find it out: aggregated (apidiscovery.k8s.io/v2 and v2beta1) and
-/// plain (meta/v1 APIVersions, APIGroupList, APIGroup, APIResourceList).
+/// Serves API discovery: aggregated (apidiscovery.k8s.io/v2 and v2beta1) and legacy (meta/v1
+/// APIVersions, APIGroupList, APIGroup, APIResourceList).
 enum APIDiscovery {
-  /// Nil for a path that is none of discovery's.
+  /// Returns nil if the path is not a discovery path.
   static func response(_ exchange: Exchange, _ types: APITypes) -> APIResponse? {
     let parts = exchange.info.target.parts
     guard parts.first == "api" || parts.first == "apis" else { return nil }
@@ -29,7 +29,7 @@ enum APIDiscovery {
     return found.map { document($0, "application/json", exchange) }
   }
 
-  /// Clients that have the document already are told so.
+  /// Returns the document, or 304 if the client already has it.
   private static func document(
     _ document: Document, _ contentType: String, _ exchange: Exchange
   ) -> APIResponse {
@@ -44,7 +44,7 @@ enum APIDiscovery {
   }
 }
 
-/// A body, and what tells it from others.
+/// A response body with its ETag.
 struct Document: Sendable {
   let body: Bytes
   /// RFC 9110 §8.8.3
@@ -66,18 +66,18 @@ struct GroupVersion: Sendable {
   let version: String
   let resources: [Resource]
 
-  /// As `apiVersion:` spells it.
+  /// The group and version as written in `apiVersion`.
   var name: String { group.isEmpty ? version : "\(group)/\(version)" }
 
-  /// Those that OpenAPI describes; of a group the preferred version first.
+  /// The versions that OpenAPI describes, with each group's preferred version first.
   static let published = versions(in: .kubernetes)
 
-  /// Metrics come last, so that clients take `pods` and `nodes` for the core group's.
+  /// Metrics come last, so that clients resolve `pods` and `nodes` to the core group.
   static let all = published + versions(in: .metrics)
 
   static let builtInGroups = Set(all.map(\.group))
 
-  /// Returns the versions in the order in which the table has them first.
+  /// Returns the versions in order of first appearance in the table.
   static func versions(in table: ResourceTable) -> [GroupVersion] {
     table.resources.grouped(by: \.kind.apiVersion).map {
       GroupVersion(group: $0[0].kind.group, version: $0[0].kind.version, resources: $0)
@@ -85,17 +85,16 @@ struct GroupVersion: Sendable {
   }
 }
 
-/// The documents of discovery for one state of the API's types. Each is made when it is first asked
-/// for.
+/// The discovery documents for one set of API types. Each is created on first use.
 final class DiscoveryCatalog: Sendable {
   typealias Group = (name: String, versions: [GroupVersion])
 
-  /// Groups that are built in come first. Of each the preferred version is the first.
+  /// Built-in groups come first. The first version of each group is the preferred one.
   let groups: [Group]
   fileprivate let list: Deferred<Document>
   fileprivate let aggregated: [Aggregation: Deferred<Document>]
   fileprivate let group: [String: Deferred<Document>]
-  /// They are keyed by `<group>/<version>`, and the core group's by `/v1`.
+  /// The resource lists by `<group>/<version>`, or `/v1` for the core group.
   fileprivate let resources: [String: Deferred<Document>]
 
   static func of(_ types: APITypes) -> DiscoveryCatalog { types.derived(DiscoveryCatalog.init) }
@@ -123,7 +122,7 @@ final class DiscoveryCatalog: Sendable {
 }
 
 extension Array {
-  /// Returns the elements by their keys, in the order in which the keys come first.
+  /// Groups the elements by key, in order of each key's first appearance.
   fileprivate func grouped(by key: (Element) -> String) -> [[Element]] {
     var indexes: [String: Int] = [:]
     var groups: [[Element]] = []
@@ -147,7 +146,7 @@ private enum Aggregation: String, CaseIterable, Sendable {
     "application/json;g=apidiscovery.k8s.io;v=\(rawValue);as=APIGroupDiscoveryList"
   }
 
-  /// No definition adds to the core group.
+  /// The document of the core group, which no CRD can extend.
   var core: Document? { Self.cores[self] }
 
   private static let cores = Dictionary(
@@ -155,7 +154,7 @@ private enum Aggregation: String, CaseIterable, Sendable {
       ($0, $0.list([("", GroupVersion.all.filter(\.group.isEmpty))]))
     })
 
-  /// What a client accepts, best first; nil stands for plain JSON.
+  /// Returns the formats that a client accepts, best first. Nil means plain JSON.
   static func accepted(_ fields: HeaderFields) -> [Aggregation?] {
     let text = fields.values(of: "accept").map(\.text).joined(separator: ",")
     let options = text.split(byte: ",").map { option in
@@ -228,7 +227,7 @@ private enum Aggregation: String, CaseIterable, Sendable {
   }
 }
 
-/// `autoscaling/v1/Scale`, `v1/Pod`
+/// Parses kind references such as `autoscaling/v1/Scale` and `v1/Pod`.
 enum KindText {
   static func parts(_ text: String) -> (group: String, version: String, kind: String) {
     let parts = text.split(byte: "/").map(String.init)
@@ -242,7 +241,7 @@ enum KindText {
 private enum Plain {
   static let versions = Document([
     "kind": "APIVersions", "versions": ["v1"],
-    // Clients go on with the address that they know.
+    // With an empty address, clients keep using the one that they know.
     "serverAddressByClientCIDRs": [["clientCIDR": "0.0.0.0/0", "serverAddress": ""]],
   ])
 

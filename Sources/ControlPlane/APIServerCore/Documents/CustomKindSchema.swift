@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// Turns the schema of a CustomResourceDefinition into the one that OpenAPI's documents publish.
+/// Converts the schema of a CustomResourceDefinition to the schema in the OpenAPI documents.
 struct CustomKindSchema {
   let schemas: OpenAPISchemas
 
@@ -13,7 +13,7 @@ struct CustomKindSchema {
   }
 
   func object(_ kind: Kind, schema: JSONObject, selectableFields: [String]) -> JSONValue {
-    // Version 2 says nothing at all of a kind that takes any field, as in Kubernetes.
+    // As in Kubernetes, OpenAPI v2 omits the schema of a kind that accepts any field.
     let preservesUnknownFields =
       schemas.version == .v2 && schema["x-kubernetes-preserve-unknown-fields"] == true
     var object = preservesUnknownFields ? JSONObject() : published(schema, isRoot: true)
@@ -43,7 +43,7 @@ struct CustomKindSchema {
     ]
   }
 
-  /// The fields that every resource has are described as those of a built-in kind are.
+  /// Returns the standard fields of every resource, with the descriptions of a built-in kind.
   private func resourceFields(metadata type: String) -> JSONObject {
     let model = type == "meta.v1.ListMeta" ? "core.v1.ConfigMapList" : "core.v1.ConfigMap"
     var fields = JSONObject()
@@ -60,8 +60,8 @@ struct CustomKindSchema {
     return fields
   }
 
-  /// An older release stored definitions with these. One such keyword would make kubectl refuse the
-  /// whole document.
+  /// Keywords that an older release could store in CRDs. Any of them would make kubectl reject the
+  /// entire document.
   private static let unsupported: Set = [
     "id", "$schema", "$ref", "additionalItems", "patternProperties", "definitions", "dependencies",
   ]
@@ -104,8 +104,8 @@ struct CustomKindSchema {
     return object
   }
 
-  /// kubectl validates by version 2, which can say neither "null" nor "any further field". A value
-  /// that may be such is published without a type, so that kubectl leaves it to the server.
+  /// kubectl validates with OpenAPI v2, which cannot express null or unknown fields. Such values
+  /// are published without a type, so that kubectl leaves their validation to the server.
   private func loosen(_ object: inout JSONObject, _ schema: JSONObject) {
     if schema["nullable"] == true || schema["x-kubernetes-preserve-unknown-fields"] == true {
       for keyword in ["items", "properties"] { object[keyword] = nil }

@@ -4,7 +4,7 @@ import HTTP
 import JSON
 import ReconcilerKit
 
-/// What is served under paths that name no resource: health, version, discovery, OpenAPI.
+/// Serves the non-resource paths: health, version, discovery and OpenAPI.
 enum Documents {
   static func verdict(
     _ exchange: inout Exchange, _ serving: ServerContext
@@ -22,7 +22,7 @@ enum Documents {
       if let response = try TokenIssuer.response(exchange, serving.settings) {
         return .respond(response)
       }
-      // A client that missed the custom kinds would take them for deleted.
+      // A client would treat missing custom kinds as deleted.
       let hasCustomKinds = ["apis", "openapi"].contains(exchange.info.target.parts.first)
       if hasCustomKinds, !serving.isReady { return .refresh }
       let types = serving.view.types
@@ -36,8 +36,8 @@ enum Documents {
     }
   }
 
-  /// The Kubernetes API that is spoken; what Keelson's own version is, is build metadata to clients
-  /// (semver §10). Nothing of the build's host or time is told.
+  /// The Kubernetes API version, with Keelson's own version as build metadata (semver §10). It
+  /// reveals nothing about the build host or time.
   private static let version: JSONValue = [
     "major": "1", "minor": .string("\(KubernetesVersion.minor)"),
     "gitVersion": .string(KubernetesVersion.full),
@@ -51,7 +51,7 @@ enum Documents {
     private static let platform = "linux/amd64"
   #endif
 
-  /// meta/v1 RootPaths: where there is something to read.
+  /// Returns the served paths as meta/v1 RootPaths.
   private static func paths(_ serving: ServerContext) -> Bytes {
     var paths = [
       "/healthz", "/livez", "/metrics", "/openapi/v2", "/openapi/v3", "/readyz", "/version",

@@ -2,9 +2,8 @@ import Base
 import JSON
 import Protobuf
 
-/// OpenAPI 2 documents in protobuf, as kubectl reads them (gnostic's OpenAPIv2.proto, whose field
-/// numbers these are). It writes what `OpenAPIPaths`, `OpenAPISchemas` and
-/// `CustomKindSchema` make.
+/// Encodes OpenAPI 2 documents in protobuf for kubectl, with the field numbers of gnostic's
+/// OpenAPIv2.proto. The input comes from `OpenAPIPaths`, `OpenAPISchemas` and `CustomKindSchema`.
 struct GnosticEncoding {
   private var buffer = ByteBuffer()
 
@@ -59,7 +58,7 @@ struct GnosticEncoding {
     }
     nested(9) { encoding in
       for response in operation["responses"]?.object?.members ?? [] {
-        // ResponseValue, of which the first is a Response.
+        // Field 1 of ResponseValue is a Response.
         encoding.named(response.name, 1) { $0.nested(1) { $0.response(response.value) } }
       }
     }
@@ -68,14 +67,14 @@ struct GnosticEncoding {
 
   private mutating func response(_ response: JSONValue) {
     string(response["description"], 1)
-    // SchemaItem, of which the first is a Schema.
+    // Field 1 of SchemaItem is a Schema.
     if let schema = response["schema"] { nested(2) { $0.nested(1) { $0.schema(schema) } } }
   }
 
   // MARK: - Parameters
 
-  /// ParametersItem, of which the first is a Parameter; of that the first is for bodies, the second
-  /// for all else, where 3 is for queries and 4 for paths.
+  /// Writes a ParametersItem, whose field 1 is a Parameter. In a Parameter, field 1 is a body
+  /// parameter and field 2 any other, with field 3 for a query and field 4 for a path.
   private mutating func parametersItem(_ parameter: JSONValue) {
     nested(1) { encoding in
       switch parameter["in"]?.string {
@@ -100,7 +99,7 @@ struct GnosticEncoding {
     string(parameter["description"], 3)
     string(parameter["name"], 4)
     string(parameter["type"], type)
-    // uniqueItems: 20 of queries, 19 of paths.
+    // uniqueItems is field 20 for a query parameter and 19 for a path parameter.
     flag(parameter["uniqueItems"], type + 14)
   }
 
@@ -150,7 +149,7 @@ struct GnosticEncoding {
     }
   }
 
-  /// Members whose names begin with `x-`, as NamedAny.
+  /// Writes the members whose names start with `x-` as NamedAny.
   private mutating func extensions(of value: JSONValue, _ number: UInt32) {
     for member in value.object?.members ?? [] where member.name.hasPrefix("x-") {
       named(member.name, number) { $0.buffer.write(string: member.value.text(), field: 2) }
@@ -168,7 +167,7 @@ struct GnosticEncoding {
     buffer.endNested(position)
   }
 
-  /// A name in field 1 and what it stands for in field 2.
+  /// Writes a message with a name in field 1 and its value in field 2.
   private mutating func named(
     _ name: String, _ number: UInt32, _ body: (inout GnosticEncoding) -> Void
   ) {
@@ -178,7 +177,7 @@ struct GnosticEncoding {
     }
   }
 
-  /// gnostic's Any holds YAML, which JSON is.
+  /// gnostic's Any holds YAML, and JSON is valid YAML.
   private mutating func any(_ value: JSONValue, _ number: UInt32) {
     nested(number) { $0.buffer.write(string: value.text(), field: 2) }
   }

@@ -4,15 +4,15 @@ import HTTP
 import Objects
 import ReconcilerKit
 
-/// `/livez`, `/readyz` and the older `/healthz`, and each check by itself: `/readyz/etcd`.
+/// Serves `/livez`, `/readyz`, the older `/healthz`, and individual checks such as `/readyz/etcd`.
 ///
-/// The sums are of `ping` (the process answers) and `informer-sync` (the view holds every object).
-/// Only `/healthz` includes the store: while that cannot write, reads that name any revision are
-/// still served, and a restart of the API server would fix nothing. What
-/// kube-apiserver makes in its hooks at the start, other components make here: such a check looks
-/// whether it is there.
+/// The endpoints combine `ping` (the process responds) and `informer-sync` (the view is complete).
+/// Only `/healthz` includes the store: while the store cannot write, reads at any revision are
+/// still served, and restarting the API server would not help. The objects of kube-apiserver's
+/// post-start hooks are created by other components here, so those checks test whether the objects
+/// exist.
 enum Health {
-  /// Nil for a path that is none of theirs.
+  /// Returns nil if the path is not a health path.
   static func verdict(_ exchange: inout Exchange, _ serving: ServerContext) -> HandlerAction? {
     let parts = exchange.info.target.parts
     guard let endpoint = parts.first, var checks = checks(of: endpoint, isSynced: serving.isReady)
@@ -41,7 +41,7 @@ enum Health {
     return .respond(checkResponse(name, nil))
   }
 
-  /// Each check by itself.
+  /// The paths of the individual checks.
   static var checkPaths: [String] {
     ["healthz", "livez", "readyz"].flatMap { endpoint in
       let names = (checks(of: endpoint, isSynced: true) ?? []).map(\.name)
@@ -58,7 +58,7 @@ enum Health {
     let isHealthy: Bool
   }
 
-  /// Before its view is filled a server lives and is not ready.
+  /// Until its view is populated, a server is live but not ready.
   private static func checks(of name: String, isSynced: Bool) -> [Check]? {
     let ping = Check(name: "ping", isHealthy: true)
     switch name {
@@ -86,7 +86,7 @@ enum Health {
     ],
   ]
 
-  /// Good where the store answers a read that a majority of its members has confirmed.
+  /// Passes if the store responds to a linearizable read.
   private static func store(_ name: String, _ exchange: inout Exchange) -> HandlerAction {
     switch exchange.lastResult {
     case .range: return .respond(checkResponse(name, nil))
@@ -97,10 +97,10 @@ enum Health {
     }
   }
 
-  // MARK: - Texts
+  // MARK: - Responses
 
-  /// As k8s.io/apiserver/pkg/server/healthz writes it: `ok` alone, each check where something is
-  /// wrong or `verbose` is asked for; `exclude` leaves checks out.
+  /// Formats the result like k8s.io/apiserver/pkg/server/healthz: only `ok`, or a line for each
+  /// check on failure or with `verbose`. `exclude` skips checks.
   private static func summary(
     of checks: [Check], under name: String, _ exchange: Exchange
   ) -> APIResponse {
@@ -135,7 +135,7 @@ enum Health {
     check.isHealthy ? "[+]\(check.name) ok\n" : "[-]\(check.name) failed: reason withheld\n"
   }
 
-  /// One check by itself; `failure`: nil for a good one.
+  /// Returns the response for one check. `failure` is nil if it passed.
   private static func checkResponse(_ name: String, _ failure: String?) -> APIResponse {
     guard let failure else { return text(.ok, "ok") }
     return text(.internalServerError, "internal server error: \(name): \(failure)\n")

@@ -6,7 +6,7 @@ import Schemas
 
 /// OpenAPI 3 by group and version, generated from the schema and the table of resources.
 enum OpenAPI {
-  /// Nil for a path that is none of theirs.
+  /// Returns nil if the path is not an OpenAPI v3 path.
   static func response(_ exchange: Exchange, _ types: APITypes = APITypes()) -> APIResponse? {
     let parts = exchange.info.target.parts
     guard parts.count >= 2, parts[0] == "openapi", parts[1] == "v3" else { return nil }
@@ -15,8 +15,8 @@ enum OpenAPI {
       return makeResponse(root.tag, exchange, isImmutable: false) { root.body }
     }
     let path = parts.dropFirst(2).joined(separator: "/")
-    // Servers of two versions may stand behind one address: what is asked for by another one's hash
-    // must not be kept under it.
+    // Servers of two versions may share an address, so a response to another server's hash must not
+    // be cached under that hash.
     let requestedHash = exchange.info.target["hash"]
     if let document = documents[path] {
       return makeResponse(document.tag, exchange, isImmutable: requestedHash == hash(of: document))
@@ -47,7 +47,7 @@ enum OpenAPI {
     fields.append("vary", "Accept")
     fields.append("cache-control", isImmutable ? "public, immutable" : "no-cache, private")
     if isImmutable {
-      // Clients reckon the time that is left from the date of the answer.
+      // Clients compute the remaining lifetime from the response's date.
       fields.append("date", exchange.arrived.wall.httpDate)
       let yearMilliseconds: Int64 = 365 * 86_400_000
       let end = WallTime(milliseconds: exchange.arrived.wall.milliseconds + yearMilliseconds)
@@ -57,7 +57,7 @@ enum OpenAPI {
       ? APIResponse(.notModified, fields) : APIResponse(.ok, fields, body: body())
   }
 
-  /// By what follows `/openapi/v3/`: `api/v1`, `apis/apps/v1`.
+  /// The documents by their path after `/openapi/v3/`, such as `api/v1` and `apis/apps/v1`.
   private static let documents: [String: Document] = {
     var texts: [String: String] = [:]
     return Dictionary(
@@ -70,7 +70,7 @@ enum OpenAPI {
     version.group.isEmpty ? "api/\(version.version)" : "apis/\(version.name)"
   }
 
-  /// A type's text is made once for all the documents that have it.
+  /// Builds a document. `texts` caches each type's schema for all documents.
   private static func body(of version: GroupVersion, _ texts: inout [String: String]) -> Bytes {
     let paths = OpenAPIPaths(schemas: .v3, version: version)
     var buffer = ByteBuffer()
@@ -112,14 +112,14 @@ enum OpenAPI {
   private static let meta = shared([])
   private static let metaAndScale = shared(["autoscaling.v1.Scale"])
 
-  /// Makes the part with the built-in types that custom kinds refer to.
+  /// Returns the part with the built-in types that custom kinds refer to.
   private static func shared(_ more: [String]) -> OpenAPIPart {
     let names = ["ObjectMeta", "DeleteOptions", "Patch", "Status"].map { "meta.v1.\($0)" }
     return OpenAPIPart(
       paths: JSONObject(), schemas: OpenAPIPart.schemas(of: names + more, .v3), .v3(version: ""))
   }
 
-  /// The index names each document with its hash. No custom kind's document is made for that.
+  /// The index of documents and their hashes. Building it generates no custom kind's document.
   private struct Index: Sendable {
     let root: Document
 

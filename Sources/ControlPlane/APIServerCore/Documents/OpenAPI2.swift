@@ -4,16 +4,16 @@ import JSON
 import Objects
 import Schemas
 
-/// OpenAPI 2: one document of everything, as JSON and as gnostic's protobuf, which is the only form
-/// that kubectl takes. It is asked for by kubectl up to 1.28, and by newer ones for explain's older
-/// output. The built-in kinds of both take about 4 MB from the first request on.
+/// Serves OpenAPI 2: a single document, as JSON and as gnostic's protobuf, the only format that
+/// kubectl accepts. kubectl requests it up to 1.28, and later for the older output of `explain`.
+/// After the first request, the built-in kinds use about 4 MB for both formats.
 enum OpenAPI2 {
-  /// The type that clients ask for; the answer's has a dot for the at sign, which no media type may
-  /// have.
+  /// The media type that clients request. The response's type has a dot instead of the at sign,
+  /// which is invalid in a media type.
   private static let acceptedType = "com.github.proto-openapi.spec.v2@v1.0+protobuf"
   private static let protobufType = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
 
-  /// Nil for a path that is not its.
+  /// Returns nil for any other path.
   static func response(_ exchange: Exchange, _ types: APITypes = APITypes()) -> APIResponse? {
     guard exchange.info.target.parts == ["openapi", "v2"] else { return nil }
     for clause in AcceptClause.clauses(exchange.request.fields) {

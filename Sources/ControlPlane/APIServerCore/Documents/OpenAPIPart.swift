@@ -3,11 +3,11 @@ import JSON
 import Objects
 import Schemas
 
-/// A part is what some resources add to a document of OpenAPI. Documents are joined from parts when
-/// they are asked for, so a changed definition costs only the making of its own part.
+/// The contribution of some resources to an OpenAPI document. Documents are assembled from parts on
+/// request, so a changed CRD requires regenerating only its own part.
 struct OpenAPIPart: Sendable {
-  /// Each of these is the members of an object in JSON, without the braces. In protobuf, `paths`
-  /// has everything, as a message that readers merge with those before it.
+  /// In JSON, each holds the members of an object without the braces. In protobuf, `paths` holds
+  /// everything, as a message that readers merge with the preceding ones.
   private let paths: Bytes
   private let schemas: Bytes
 
@@ -48,7 +48,7 @@ struct OpenAPIPart: Sendable {
         + [end])
   }
 
-  /// Makes the schemas of these built-in types and of all that they lead to.
+  /// Returns the schemas of these built-in types and of all types that they reference.
   static func schemas(of types: [String], _ schemas: OpenAPISchemas) -> JSONObject {
     JSONObject(
       distinct: OpenAPISchemas.closure(of: types).map {
@@ -62,7 +62,7 @@ extension CustomResource {
     let cache = Guarded<[OpenAPIPart.Form: OpenAPIPart]>([:])
   }
 
-  /// These are the served versions that no built-in resource hides.
+  /// The served versions that no built-in resource shadows.
   var published: [Resource] {
     served.filter {
       let kind = $0.kind
@@ -71,7 +71,7 @@ extension CustomResource {
     }
   }
 
-  /// The part is made at its first use, and kept for as long as the definition stays as it is.
+  /// Returns the part, which is created on first use and cached until the CRD changes.
   func part(_ form: OpenAPIPart.Form) -> OpenAPIPart {
     derivedValues.value { Parts() }.cache.with { cache in
       let part = cache[form] ?? makePart(form)
@@ -103,8 +103,8 @@ extension CustomResource {
     return OpenAPIPart(paths: paths, schemas: schemas, form)
   }
 
-  /// Returns a hash that changes with what these definitions publish, without making their parts.
-  /// All servers of one release get the same.
+  /// Returns a hash of what these CRDs publish, without generating their parts. All servers of one
+  /// release compute the same hash.
   static func hash(of definitions: [CustomResource]) -> String {
     let states = definitions.map {
       "\($0.definition.object.meta.uid)@\($0.definition.object.modRevision)"

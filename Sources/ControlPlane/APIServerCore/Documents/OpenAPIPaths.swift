@@ -6,7 +6,7 @@ import Objects
 struct OpenAPIPaths: Sendable {
   let schemas: OpenAPISchemas
   let version: GroupVersion
-  /// Where the version holds one custom resource, this is the kind of its lists.
+  /// The list kind, if the version holds a single custom resource.
   var customList: String?
 
   /// Every path with its operations.
@@ -43,7 +43,7 @@ struct OpenAPIPaths: Sendable {
     return paths
   }
 
-  /// Types that the operations name.
+  /// The types that the operations reference.
   var types: [String] {
     var kinds = version.resources.map { "\($0.kind.apiVersion)/\($0.kind.name)" }
     for resource in version.resources {
@@ -155,7 +155,8 @@ struct OpenAPIPaths: Sendable {
       + (customList == nil ? ["application/vnd.kubernetes.protobuf"] : [])
   }
 
-  /// kubectl chooses its kind of patch by these, and custom kinds take no strategic one.
+  /// The supported patch types, from which kubectl chooses. Custom kinds do not support strategic
+  /// merge patch.
   private var patchTypes: [String] {
     ["application/json-patch+json", "application/merge-patch+json"]
       + (customList == nil ? ["application/strategic-merge-patch+json"] : [])
@@ -225,7 +226,7 @@ struct OpenAPIPaths: Sendable {
 
   // MARK: - Parameters
 
-  /// Returns the query's parameters for a subresource that connects, and nil for any other.
+  /// Returns the query parameters of a connect subresource, or nil for any other.
   private static func connectionParameters(
     _ subresource: Resource.Subresource
   ) -> [(name: String, type: String)]? {
@@ -268,7 +269,7 @@ struct OpenAPIPaths: Sendable {
     return own + [query("pretty", "string")]
   }
 
-  /// Version 3 has the type in a schema.
+  /// Converts a parameter to this OpenAPI version. In v3, the type is nested in a schema.
   private func parameter(_ value: JSONValue) -> JSONValue {
     guard schemas.version == .v3, var object = value.object, let type = object["type"] else {
       var object = value.object ?? JSONObject()

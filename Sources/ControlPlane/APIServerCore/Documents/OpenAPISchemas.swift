@@ -2,8 +2,8 @@ import Base
 import JSON
 import Objects
 
-/// The schema's types as JSON Schema, for OpenAPI's documents. What differs between its versions 2
-/// and 3 is how one schema names another and what may stand beside such a name.
+/// Converts the API types to JSON Schema for the OpenAPI documents. Versions 2 and 3 differ in how
+/// a schema is referenced and what may appear next to a reference.
 struct OpenAPISchemas: Sendable {
   enum Version: Sendable { case v2, v3 }
 
@@ -91,7 +91,8 @@ struct OpenAPISchemas: Sendable {
     ]
   }
 
-  /// A kind of every group stands with every version that is served.
+  /// Returns the GVKs of a kind. A kind that exists in every group (`*/`) is listed for each served
+  /// version.
   private func kindNames(_ text: String) -> [JSONValue] {
     guard text.hasPrefix("*/") else {
       let (group, version, kind) = KindText.parts(text)
@@ -148,7 +149,7 @@ struct OpenAPISchemas: Sendable {
     return .object(object)
   }
 
-  /// In version 3 nothing may stand beside a reference: a field's lies in `allOf`.
+  /// Version 3 allows nothing next to a reference, so a field's reference is wrapped in `allOf`.
   private func value(_ type: FieldType, isField: Bool = false) -> JSONObject {
     var object = JSONObject()
     switch type {
@@ -177,7 +178,7 @@ struct OpenAPISchemas: Sendable {
 
   // MARK: - Closures
 
-  /// The types that these lead to, themselves among them, in the order of their names.
+  /// Returns these types and all types that they reference, sorted by name.
   static func closure(of names: [String]) -> [TypeSchema] {
     var seen: Set<String> = []
     var open = names

@@ -2,15 +2,15 @@ import Base
 import HTTP
 import JSON
 
-/// Who signs the tokens of service accounts, and with which keys, for those who believe them
-/// elsewhere (OpenID Connect Discovery 1.0 §4, RFC 7517).
+/// Serves the issuer and the signing keys of service account tokens to external verifiers (OpenID
+/// Connect Discovery 1.0 §4, RFC 7517).
 enum TokenIssuer {
   static let paths = [configurationPath, keysPath]
   private static let configurationPath = "/.well-known/openid-configuration"
   private static let keysPath = "/openid/v1/jwks"
   private static let keysType = "jwk-set+json"
 
-  /// Nil for a path that is none of theirs, or where there are no keys.
+  /// Returns nil for any other path, or if there are no keys.
   static func response(
     _ exchange: Exchange, _ settings: APISettings
   ) throws(APIStatus) -> APIResponse? {
@@ -32,7 +32,8 @@ enum TokenIssuer {
 
   private static func accepts(_ clause: AcceptClause) -> Bool { clause.includes(keysType) }
 
-  /// The keys are where the client has found this document: a server may be reached by many names.
+  /// The key URL uses the authority of the request, because a server may be reachable under many
+  /// names.
   private static func configuration(_ authority: String, _ settings: APISettings) -> Bytes {
     let document: JSONValue = [
       "issuer": .string(settings.issuer), "jwks_uri": .string("https://\(authority)\(keysPath)"),

@@ -2,15 +2,15 @@ import Base
 import HTTP
 import Objects
 
-/// These steps stand between a request whose user is known and its handler: a seat, and for costly
-/// work a slice of the server's time.
+/// The steps between authentication and the handler: acquiring a seat and, for expensive work, a
+/// time slice.
 extension APICore {
-  /// A body of more bytes takes long enough to read that it waits for a slice.
+  /// A larger body takes long enough to parse that the request needs a time slice.
   private static let lightBodyBytesMax = 16 << 10
-  /// Asking a handler costs this much of a slice, whatever it then does.
+  /// The fixed cost of running a handler.
   private static let handlerCost = 4
 
-  /// Returns false for a request that cannot go on now. It is asked again when it can.
+  /// Returns false if the request must wait. It is resumed when it can proceed.
   mutating func acquireSeatAndSlice(_ exchange: inout Exchange) -> Bool {
     if !exchange.isClassified, let user = exchange.user {
       exchange.isClassified = true
@@ -32,7 +32,7 @@ extension APICore {
     return true
   }
 
-  /// A whole answer of a costly request is paid for by its length.
+  /// Charges an expensive request for the size of its complete response.
   mutating func charge(_ response: APIResponse, of exchange: Exchange) {
     guard response.body.count > Self.lightBodyBytesMax, Self.isExpensive(exchange) else { return }
     sharing.charge(response.body.count >> 10, to: flows.claim(of: exchange.id))
@@ -47,7 +47,7 @@ extension APICore {
     }
   }
 
-  /// The list has looked at one slice of its candidates, and waits for the next.
+  /// Queues a list that has scanned one slice of its candidates for its next time slice.
   mutating func requeue(selecting selection: ListSelection, _ id: RequestID) {
     cache.labels.requestIndex(selection.scope, now: now.instant)
     exchanges[id]?.selection = selection
@@ -56,7 +56,8 @@ extension APICore {
     sharing.charge(TimeSharing.sliceCost, to: claim)
   }
 
-  /// Sends one slice of a list or of a watch's initial objects. The next waits behind others'.
+  /// Sends one slice of a list or of a watch's initial objects. The next slice queues behind other
+  /// requests.
   mutating func sendSlice(of id: RequestID) {
     let claim = flows.claim(of: id)
     if let effects = hub.slice(of: id, now, in: cache) {
@@ -70,7 +71,8 @@ extension APICore {
     emit(slice.effects)
   }
 
-  /// Refuses those who got no seat, hands out the seats that are free, and uses up the turn.
+  /// Rejects requests that got no seat, assigns free seats, and runs queued work until this
+  /// iteration's budget is used.
   mutating func dispatchQueued() {
     while true {
       resumeQueuedWriters()
@@ -90,13 +92,13 @@ extension APICore {
     }
   }
 
-  /// The metrics of flow control are in Prometheus' text format.
+  /// The flow control metrics in the Prometheus text format.
   public var flowControlMetrics: String { flows.metricsText }
 }
 
 extension HandlerAction {
-  /// The request now waits for as long as somebody outside the control plane likes. With its seat
-  /// it could starve the very webhook that it waits for.
+  /// Whether the request now waits for an external party, for an unbounded time. Holding its seat
+  /// could starve the webhook that it waits for.
   var releasesSeat: Bool {
     switch self {
     case .callShell(.call), .callShell(.usage), .callShell(.callAgents), .waitUntil, .watch,

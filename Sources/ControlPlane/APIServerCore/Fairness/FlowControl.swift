@@ -4,25 +4,25 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Flow control bounds the requests that the server works on, and shares them among flows by the
-/// cluster's FlowSchemas and PriorityLevelConfigurations.
+/// API Priority and Fairness: limits concurrent requests, and shares the capacity among flows
+/// according to the cluster's FlowSchemas and PriorityLevelConfigurations.
 ///
-///     admit --> seated --> (seat given back) --> finished
+///     admit --> seated --> (seat released) --> finished
 ///       |         ^
-///       +-----> queued --> refused
+///       +-----> queued --> rejected
 ///
-/// A seat is a claim on the server's own time. A request gives it back for good once it waits for
-/// somebody else: a webhook, an agent, changes to watch, or a client that does not read.
+/// A seat represents a share of the server's own time. A request releases it permanently once it
+/// waits for something else: a webhook, an agent, changes to watch, or a slow client.
 struct FlowControl: Sendable {
   private let seatCount: Int
   private let waitMax: Duration
-  /// The schemas are in the order in which they are tried, and the last matches everything.
+  /// The schemas in matching order. The last one matches everything.
   private var schemas: [FlowSchema] = []
   private var levels: [String: PriorityLevel] = [:]
-  /// The levels take turns at borrowed seats in this order.
+  /// The round-robin order in which the levels get borrowed seats.
   private var levelNames: [String] = []
   private var tickets: [RequestID: Ticket] = [:]
-  /// Requests are refused at these times, unless they have left their queues.
+  /// The times at which requests are rejected if they are still queued.
   private var deadlines = Deque<(id: RequestID, at: Instant)>()
   private var waitingCount = 0
   private var metrics = FlowMetrics()
@@ -49,14 +49,14 @@ struct FlowControl: Sendable {
     .tooManyRequests, ["content-type": "text/plain; charset=utf-8", "retry-after": "1"],
     body: "Too many requests, please try again later.\n")
 
-  /// The levels share `seats` among them, and a request waits for one no longer than `waitMax`.
+  /// The levels share `seats`, and a request waits at most `waitMax` for a seat.
   init(seats: Int, waitMax: Duration) {
     seatCount = seats
     self.waitMax = waitMax
     configure(schemas: [], levels: [])
   }
 
-  // MARK: - Following the view
+  // MARK: - View changes
 
   private static let schemaKind = Kind.stored(plural: "flowschemas")
   private static let levelKind = Kind.stored(plural: "prioritylevelconfigurations")
@@ -91,7 +91,7 @@ struct FlowControl: Sendable {
     if !schemas.contains(where: { $0.name == "exempt" }) { schemas += Self.fallbackSchemas }
     schemas.sort { ($0.precedence, $0.name) < ($1.precedence, $1.name) }
     schemas.append(Self.catchAllSchema)
-    // A level that is gone keeps its seats until its requests have ended.
+    // A deleted level keeps its seats until its requests have finished.
     levels = levels.filter { settings[$0] != nil || $1.usedSeats > 0 || $1.hasWaiting }
     let shares = max(1, settings.values.reduce(0) { $0 + $1.shares })
     for (name, settings) in settings {
@@ -102,8 +102,7 @@ struct FlowControl: Sendable {
     metrics.retain(only: schemas)
   }
 
-  /// These stand in while the cluster lacks its objects, so that nobody can lock administrators and
-  /// probes out by deleting them.
+  /// Defaults for missing objects, so that deleting them cannot lock out administrators and probes.
   private static let fallbackLevels = [
     "exempt": PriorityLevel.Settings(["type": "Exempt"]),
     "catch-all": PriorityLevel.Settings([
@@ -143,7 +142,7 @@ struct FlowControl: Sendable {
 
   // MARK: - Requests
 
-  /// A request that is queued comes out of `nextSeated` or `nextOverdue` later.
+  /// Classifies a request. A queued request is later returned by `nextSeated` or `nextOverdue`.
   mutating func admit(
     _ id: RequestID, of user: UserInfo, _ info: RequestInfo, now: Instant
   ) -> Admission {
@@ -169,7 +168,7 @@ struct FlowControl: Sendable {
     return .queued
   }
 
-  /// Gives one queued request a seat, if there is one for it. Own seats go before borrowed ones.
+  /// Seats one queued request, if possible. A level's own seats are used before borrowed ones.
   mutating func nextSeated(now: Instant) -> RequestID? {
     guard waitingCount > 0 else { return nil }
     let waiting = levelNames.filter { levels[$0]?.hasWaiting == true }
@@ -187,7 +186,7 @@ struct FlowControl: Sendable {
     return id
   }
 
-  /// Takes one request that has waited too long out of its queue.
+  /// Removes one request that has waited too long from its queue.
   mutating func nextOverdue(now: Instant) -> RequestID? {
     while let first = deadlines.first {
       guard case .queued? = tickets[first.id]?.state else {
@@ -203,14 +202,14 @@ struct FlowControl: Sendable {
 
   var nextDue: Instant? { deadlines.first?.at }
 
-  /// The request goes on without its seat, or leaves its queue for this reason.
+  /// Releases the request's seat, or removes it from its queue for `reason`.
   mutating func release(_ id: RequestID, as reason: FlowMetrics.RejectionReason = .cancelled) {
     guard let ticket = tickets[id] else { return }
     tickets[id]?.state = .unseated
     vacate(id, ticket, reason)
   }
 
-  /// The request has ended. Returns the fields that tell its client how it was classified.
+  /// Ends a request. Returns the headers that report its classification to the client.
   @discardableResult
   mutating func finish(_ id: RequestID) -> HeaderFields? {
     guard let ticket = tickets.removeValue(forKey: id) else { return nil }
@@ -220,7 +219,7 @@ struct FlowControl: Sendable {
 
   func fields(of id: RequestID) -> HeaderFields? { tickets[id]?.schema.fields }
 
-  /// Says whose share of the server's time the request uses.
+  /// Returns the level and flow that the request's processing time is charged to.
   func claim(of id: RequestID) -> TimeSharing.Claim {
     let ticket = tickets[id] ?? Ticket(schema: Self.catchAllSchema, flow: 0)
     let settings = levels[ticket.schema.level]?.settings
@@ -230,7 +229,7 @@ struct FlowControl: Sendable {
       flow: ticket.flow)
   }
 
-  /// Returns the metrics of flow control in Prometheus' text format.
+  /// The flow control metrics in the Prometheus text format.
   var metricsText: String {
     metrics.render(seats: levels.map { ($0, $1.nominalSeats) }.sorted(by: <))
   }

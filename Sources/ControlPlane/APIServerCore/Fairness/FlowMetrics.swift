@@ -1,6 +1,6 @@
 import Base
 
-/// Flow control counts these figures for each flow schema, under kube-apiserver's names
+/// The flow control metrics of each flow schema, with kube-apiserver's names
 /// (apiserver/pkg/util/flowcontrol/metrics).
 struct FlowMetrics: Sendable {
   private var rows: [Labels: Row] = [:]
@@ -31,7 +31,7 @@ struct FlowMetrics: Sendable {
     var rejected: [RejectionReason: Int] = [:]
     fileprivate var dispatched = 0
     fileprivate var waitSeconds = 0.0
-    /// Each bound has the count of the waits that it is the first to hold.
+    /// The number of waits in each bucket, not cumulative.
     fileprivate var waits = [Int](repeating: 0, count: FlowMetrics.bounds.count)
 
     mutating func seat(after wait: Duration) {
@@ -43,7 +43,7 @@ struct FlowMetrics: Sendable {
     }
   }
 
-  /// The waits' histogram has these bounds, in seconds.
+  /// The bucket bounds of the wait histogram, in seconds.
   private static let bounds = [0, 0.005, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30]
 
   subscript(schema: FlowSchema) -> Row {
@@ -51,13 +51,13 @@ struct FlowMetrics: Sendable {
     _modify { yield &rows[Labels(schema), default: Row()] }
   }
 
-  /// Forgets the schemas that are gone and have no requests any more.
+  /// Removes the rows of deleted schemas that have no requests left.
   mutating func retain(only schemas: [FlowSchema]) {
     let retained = Set(schemas.map(Labels.init))
     rows = rows.filter { retained.contains($0) || $1.waiting + $1.seated > 0 }
   }
 
-  /// Writes the figures in Prometheus' text format, with the nominal seats of each level.
+  /// Returns the metrics in the Prometheus text format, with the nominal seats of each level.
   func render(seats: [(level: String, count: Int)]) -> String {
     let rows = rows.map { (labels: $0.text, row: $1) }.sorted { $0.labels < $1.labels }
     func each(_ value: (Row) -> Int) -> [String] { rows.map { "{\($0)} \(value($1))" } }

@@ -3,14 +3,14 @@ import HTTP
 import JSON
 import Objects
 
-/// A flow schema says which requests belong to which priority level, and how they part into flows
+/// Assigns requests to a priority level and divides them into flows
 /// (flowcontrol.apiserver.k8s.io/v1 FlowSchema).
 final class FlowSchema: Sendable {
   let name: String
   let level: String
-  /// If several schemas match a request, the one with the lowest number gets it.
+  /// If several schemas match a request, the one with the lowest value applies.
   let precedence: Int64
-  /// The answers to the schema's requests have these fields.
+  /// The headers that are added to the responses of matching requests.
   let fields: HeaderFields
   private let distinguisher: String
   private let rules: [Rule]
@@ -19,7 +19,7 @@ final class FlowSchema: Sendable {
   private struct Rule: Sendable {
     var users: [String] = []
     var groups: [String] = []
-    /// The names of all service accounts of one namespace begin with one of these.
+    /// Prefixes that each match all service accounts of one namespace.
     var userPrefixes: [String] = []
     var resources: [ResourceRule] = []
     var paths: [(verbs: [String], paths: [String])] = []
@@ -33,7 +33,7 @@ final class FlowSchema: Sendable {
     let isClusterWide: Bool
   }
 
-  /// Reads the schema's spec. The uids are empty for what stands in for a missing object.
+  /// Parses the schema's spec. The UIDs are empty for a fallback schema.
   init(name: String, spec: JSONValue?, uid: String = "", levelUID: String = "") {
     self.name = name
     level = Self.level(in: spec)
@@ -86,7 +86,7 @@ final class FlowSchema: Sendable {
     rules.contains { Self.matchesSubject($0, user) && Self.covers($0, info) }
   }
 
-  /// Requests of one flow get the same number, and those of two flows hardly ever.
+  /// Returns a hash that identifies the request's flow. Collisions between flows are rare.
   func flow(of user: UserInfo, _ info: RequestInfo) -> UInt64 {
     switch distinguisher {
     case "ByUser": seed | UInt64(CRC32C.checksum(Bytes(user.name)))

@@ -1,31 +1,31 @@
 import Base
 import JSON
 
-/// A priority level has a number of seats, and queues for the requests that find none
+/// A number of seats, with queues for the requests that find none free
 /// (flowcontrol.apiserver.k8s.io/v1 PriorityLevelConfiguration).
 ///
-/// Each flow is dealt a hand of the queues, and its requests join the shortest of them. The queues
-/// are served in turn. So a flow that floods its hand leaves nearly every other flow a free queue
-/// (shuffle sharding, KEP-1040).
+/// Each flow is assigned a random subset of the queues (its hand), and its requests join the
+/// shortest one. Queues are served round-robin. So a flow that fills its queues leaves a free queue
+/// for nearly every other flow (shuffle sharding, KEP-1040).
 struct PriorityLevel: Sendable {
   var settings: Settings
-  /// These seats are the level's own, whatever it has lent.
+  /// The level's own seats, including those that it has lent.
   var nominalSeats = 0
   var usedSeats = 0
-  /// Only queues that hold a request are here.
+  /// The non-empty queues.
   private var queues: [Int: [RequestID]] = [:]
   /// The queues are served in this order.
   private var order = Deque<Int>()
 
-  /// The terms are what the level's object says.
+  /// The settings from the level's PriorityLevelConfiguration.
   struct Settings: Equatable, Sendable {
     /// An exempt level has a seat for every request.
     var isExempt = false
     var shares = 30
     var lendablePercent = 0
-    /// A level without this limit may borrow whatever others lend.
+    /// If it is nil, the level may borrow all seats that others lend.
     var borrowingPercentMax: Int?
-    /// A level without queues refuses a request that finds no seat.
+    /// A level without queues rejects a request that finds no seat.
     var queueCount = 0
     var handSize = 1
     var queueLengthMax = 0
@@ -54,7 +54,7 @@ struct PriorityLevel: Sendable {
   var hasWaiting: Bool { !queues.isEmpty }
   var hasOwnSeat: Bool { settings.isExempt || usedSeats < nominalSeats }
 
-  /// Others may have so many of the level's seats now. It is negative for a level that borrows.
+  /// The number of seats that other levels may borrow now. It is negative while this level borrows.
   var spareSeats: Int {
     let free = nominalSeats - usedSeats
     return min(settings.isExempt ? max(0, free) : free, percent(settings.lendablePercent))
@@ -66,7 +66,7 @@ struct PriorityLevel: Sendable {
 
   private func percent(_ percent: Int) -> Int { (nominalSeats * percent + 50) / 100 }
 
-  /// Returns the queue that the request has joined, or nil if all of the flow's hand are full.
+  /// Returns the queue that the request joined, or nil if all of the flow's queues are full.
   mutating func enqueue(_ id: RequestID, of flow: UInt64) -> Int? {
     var random = PRNG(seed: flow)
     var hand: [Int] = []

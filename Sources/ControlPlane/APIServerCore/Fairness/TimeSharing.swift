@@ -1,48 +1,48 @@
 import Base
 
-/// Time sharing decides whose costly work the server does next, and how much of it in one turn of
-/// its loop.
+/// Decides which expensive work the server does next, and how much of it in one loop iteration.
 ///
-/// The server has one thread, so seats alone protect nobody: fifty lists in one turn keep a health
-/// check waiting for all of them. Lists and large bodies are therefore worked on in slices, about
-/// one in a turn, and everything else is served between two slices. The priority levels get slices
-/// in proportion to their shares, the flows of a level in turn, and the requests of a flow in turn.
+/// The server has one thread, so seats alone are not enough: fifty lists in one iteration would
+/// delay a health check until all are done. So lists and large bodies are processed in slices,
+/// about one per iteration, and all other requests are served in between. Priority levels get
+/// slices in proportion to their shares. Flows in a level, and requests in a flow, are served
+/// round-robin.
 struct TimeSharing: Sendable {
-  /// One slice costs this much, and a turn has room for one.
+  /// The cost of one slice, which is also the budget of one iteration.
   static let sliceCost = 128
-  /// The exempt level has no shares, and must still leave time to the others.
+  /// The weight of the exempt level, which has no shares but must still leave time for the others.
   static let exemptWeight = 100
 
-  /// A claim says whose share a piece of work uses.
+  /// The level and flow that a piece of work is charged to.
   struct Claim: Hashable, Sendable {
     let level: String
-    /// The weight is at least 1.
+    /// At least 1.
     let weight: Int
     let flow: UInt64
   }
 
   private struct Level: Sendable {
-    /// The level's next piece of work begins at this virtual time (start-time fair queueing).
+    /// The virtual start time of the level's next piece of work (start-time fair queueing).
     var start: Double
     var order = Deque<UInt64>()
     var flows: [UInt64: Deque<RequestID>] = [:]
   }
 
   private var levels: [String: Level] = [:]
-  /// The piece of work that was taken last began at this virtual time.
+  /// The virtual start time of the most recently dequeued work.
   private var virtualTime = 0.0
   private var waitingCount = 0
   private var spent = 0
 
-  /// Work waits for a later turn.
+  /// Whether work is waiting for a later iteration.
   var isDue: Bool { waitingCount > 0 }
 
-  /// Work may be done at once, since nothing waits and the turn has room.
+  /// Whether work may run immediately: nothing is waiting and the iteration has budget left.
   var isFree: Bool { waitingCount == 0 && spent < Self.sliceCost }
 
   mutating func beginIteration() {
     spent = 0
-    // Only those who compete owe each other anything.
+    // Past usage matters only while requests compete.
     if waitingCount == 0, !levels.isEmpty { (levels, virtualTime) = ([:], 0) }
   }
 
@@ -55,7 +55,8 @@ struct TimeSharing: Sendable {
     waitingCount += 1
   }
 
-  /// Returns the request whose work is next, or nil if none waits or the turn is used up.
+  /// Returns the next request to work on, or nil if none is waiting or the iteration's budget is
+  /// used.
   mutating func next() -> RequestID? {
     guard waitingCount > 0, spent < Self.sliceCost else { return nil }
     let starts = levels.compactMap { $1.order.isEmpty ? nil : ($1.start, $0) }
@@ -73,7 +74,7 @@ struct TimeSharing: Sendable {
     return id
   }
 
-  /// Books work that has been done.
+  /// Records the cost of completed work.
   mutating func charge(_ cost: Int, to claim: Claim) {
     spent += cost
     levels[claim.level]?.start += Double(cost) / Double(claim.weight)

@@ -6,7 +6,8 @@ import PodHistory
 import ReconcilerKit
 import Registry
 
-/// Serves the pods that are gone. They lie on the nodes, so each request asks the agents.
+/// Serves the records of deleted pods. They are stored on the nodes, so each request queries the
+/// node agents.
 ///
 ///     GET /apis/history.keelson.dev/v1/gonepods
 ///     GET /apis/history.keelson.dev/v1/namespaces/<namespace>/gonepods[/<name>]
@@ -16,7 +17,7 @@ enum DeletedPodSearch {
       && requested.plural == "gonepods"
   }
 
-  /// Returns the right that a search needs, which is the right to the logs of the living pods.
+  /// Returns the permission that a search requires, which is the permission to read pod logs.
   static func requiredPermission(in namespace: String, name: String) -> AccessAttributes {
     let logs = AccessAttributes.Resource(
       plural: "pods", subresource: "log", namespace: namespace, name: name)
@@ -55,7 +56,8 @@ enum DeletedPodSearch {
     return .respond(APIResponse(.ok, fields, body: Bytes(list.json.text())))
   }
 
-  /// A right that was granted within a namespace does not reach an earlier one of the same name.
+  /// Builds the query. A permission in a namespace does not extend to an earlier namespace of the
+  /// same name.
   private static func query(
     _ exchange: Exchange, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
   ) throws(APIStatus) -> DeletedPodQuery {
@@ -93,7 +95,8 @@ enum DeletedPodSearch {
       node: node.meta.name, address: address, port: port, method: "GET", target: query.agentTarget)
   }
 
-  /// A node does not hear of the events of the scheduler and the controllers.
+  /// Returns the pod's events from the store, because a node does not receive the events of the
+  /// scheduler and the controllers.
   private static func storedEvents(about pod: DeletedPod, in view: ClusterView) -> [DeletedPod
     .Event]
   {

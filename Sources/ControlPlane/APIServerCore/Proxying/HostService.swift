@@ -3,15 +3,16 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// A Service that a process of a host serves, as an add-on's process does.
+/// A Service that is backed by a host process, such as an add-on.
 ///
-/// `proxy` trusts no Endpoints that lead to anything but pods. An administrator makes an exception
-/// by the ConfigMap `host-service.NAMESPACE.SERVICE` in `kube-system`, whose keys are the names of
-/// the Service's ports, and whose values are IPv4 addresses with a port.
+/// `proxy` trusts only Endpoints that point to pods. An administrator can add an exception with the
+/// ConfigMap `host-service.NAMESPACE.SERVICE` in `kube-system`. Its keys are the Service's port
+/// names, and its values are IPv4 addresses with a port.
 enum HostService {
   private static let linkLocal = IPv4Range(IPv4Address(bits: 0xA9FE_0000), prefixLength: 16)
 
-  /// Returns nil unless there is such an exception. Even that never leads to a cloud's metadata.
+  /// Returns the endpoint of such an exception, or nil. Link-local addresses, such as a cloud
+  /// metadata service, are never allowed.
   static func endpoint(of service: StoredObject, at portName: String, in view: ClusterView)
     -> (address: String, port: Int)?
   {

@@ -1,14 +1,14 @@
 public import Base
 public import HTTP
 
-/// Passes a pod's answer on, whatever its status, with links that lead through the proxy again.
+/// Relays a pod's response, whatever its status, and rewrites its links to point through the proxy.
 public struct ProxiedResponse: RelayedResponse {
-  /// A page of HTML is held until it is whole. A longer one is passed on with its links unchanged.
+  /// An HTML page is buffered up to this size. A larger one is relayed with its links unchanged.
   static let pageBytesMax = 4 << 20
 
   private let links: ProxyLinks
   private let isHead: Bool
-  /// The answer so far, while nothing of it has been passed on.
+  /// The buffered response, while none of it has been relayed.
   private var buffered: APIResponse?
   private var page: [UInt8] = []
 

@@ -3,7 +3,7 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// The port of a pod that a request to `proxy` goes to. Its path names a pod or a Service as
+/// The pod port that a `proxy` request is sent to. The request path names a pod or a Service as
 /// `NAME`, `NAME:PORT` or `SCHEME:NAME:PORT` (registry/core ResourceLocation).
 public struct ProxyDestination: Equatable, Sendable {
   /// The pod's IPv4 address.
@@ -13,15 +13,15 @@ public struct ProxyDestination: Equatable, Sendable {
   /// The bearer token of a `HostService`. A pod never receives one.
   private(set) var token: String?
 
-  /// The ways in which the pod may write its own root in a link. A usual port may be left out.
+  /// The origins that the pod may use for itself in links. A default port may be omitted.
   var origins: [String] {
     let host = "\(usesTLS ? "https" : "http")://\(address)"
     return ["\(host):\(port)"] + (port == (usesTLS ? 443 : 80) ? [host] : [])
   }
 
-  /// No pod has an address of these ranges: "this network", loopback, link-local, and multicast
-  /// with all above it (RFC 6890). A forged status must not lead to the API server's own host, or
-  /// to a cloud's metadata.
+  /// Ranges that no pod address is in: "this network", loopback, link-local, and multicast and
+  /// above (RFC 6890). A forged pod status must not give access to the API server's host or a cloud
+  /// metadata service.
   private static let forbiddenRanges = [
     "0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3",
   ]
@@ -77,7 +77,7 @@ public struct ProxyDestination: Equatable, Sendable {
     return ports.first?["containerPort"]?.int64.map { Int($0) }
   }
 
-  /// Returns the name of the Service's port that a name or a number stands for.
+  /// Resolves a port name or number to the name of the Service's port.
   private static func portName(_ requestedPort: String, of service: StoredObject) throws(APIStatus)
     -> String
   {
@@ -89,8 +89,8 @@ public struct ProxyDestination: Equatable, Sendable {
     return port["name"]?.string ?? ""
   }
 
-  /// Returns the ready endpoints that are pods of the Service's namespace. Whoever may write
-  /// Endpoints could otherwise reach all that the API server does.
+  /// Returns the ready endpoints that are pods in the Service's namespace. Otherwise, anyone who
+  /// can write Endpoints could reach everything that the API server can.
   private static func endpoints(
     of service: StoredObject, at portName: String, in view: ClusterView
   ) -> [(address: String, port: Int)] {

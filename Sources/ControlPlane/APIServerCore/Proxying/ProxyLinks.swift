@@ -1,8 +1,8 @@
-/// Rewrites the links that a pod gives to its own paths, so that they lead through the proxy.
+/// Rewrites a pod's links to its own paths so that they point through the proxy.
 struct ProxyLinks: Equatable, Sendable {
-  /// The path at the API server that stands for the pod's root, without a slash at its end.
+  /// The API server path that maps to the pod's root, without a trailing slash.
   let prefix: String
-  /// The pod's scheme, address and port, which it may take for its name: `http://10.244.0.7:80`.
+  /// The origins that the pod may use for itself, such as `http://10.244.0.7:80`.
   let origins: [String]
 
   /// These attributes hold one URL (HTML, Index of attributes).
@@ -10,10 +10,10 @@ struct ProxyLinks: Equatable, Sendable {
     "action", "background", "cite", "data", "formaction", "href", "longdesc", "manifest", "poster",
     "src",
   ]
-  /// The content of these elements is no markup (HTML §13.1.2).
+  /// The content of these elements is not markup (HTML §13.1.2).
   private static let textElements: Set<String> = ["script", "style", "textarea", "title"]
 
-  /// Returns the link as a client must follow it. Relative links and those to other hosts stay.
+  /// Returns the rewritten link. Relative links and links to other hosts are unchanged.
   func link(_ link: ArraySlice<UInt8>) -> [UInt8] {
     let origin = origins.first { link.starts(with: "\($0)/".utf8) } ?? ""
     let path = link.dropFirst(origin.utf8.count)
@@ -44,7 +44,7 @@ struct ProxyLinks: Equatable, Sendable {
 private struct Markup {
   var rest: ArraySlice<UInt8>
 
-  /// Moves behind the name of the next start tag, and returns it in lower case.
+  /// Advances past the name of the next start tag, and returns the name in lowercase.
   mutating func nextElement() -> String? {
     while !rest.isEmpty {
       skip(past: "<")
@@ -73,7 +73,7 @@ private struct Markup {
     return (name, value)
   }
 
-  /// Moves behind the next `mark`, in any letter case, or to the page's end.
+  /// Advances past the next `mark`, ignoring case, or to the end of the page.
   mutating func skip(past mark: String) {
     while !rest.isEmpty, !rest.starts(with: mark.utf8, by: { Self.lowercased($0) == $1 }) {
       rest = rest.dropFirst()
@@ -81,7 +81,7 @@ private struct Markup {
     rest = rest.dropFirst(mark.utf8.count)
   }
 
-  /// Takes the bytes before the next space, or the next of `ends`.
+  /// Consumes the bytes up to the next space or byte in `ends`.
   private mutating func consumeToken(until ends: String) -> ArraySlice<UInt8> {
     let word = rest.prefix { !Self.isSpace($0) && !ends.utf8.contains($0) }
     rest = rest[word.endIndex...]

@@ -1,26 +1,26 @@
 public import Base
 public import HTTP
 
-/// A request to the subresource `proxy` of a pod or a Service, as it is passed on to the pod.
+/// A request to the `proxy` subresource of a pod or a Service, as it is forwarded to the pod.
 public struct ProxyRequest: Equatable, Sendable {
   public let destination: ProxyDestination
   public let method: String
-  /// Path and query at the pod, spelled as the client spelled them.
+  /// The path and query for the pod, exactly as the client encoded them.
   public let target: String
-  /// The client's fields, without its credentials and those that concern one connection.
+  /// The client's headers, without credentials and hop-by-hop headers.
   public let fields: HeaderFields
   public let body: Bytes
   let links: ProxyLinks
 
-  /// The pod must not learn these credentials. It is not offered compression, because the links
-  /// in its pages have to be read. The other fields are made anew.
+  /// Headers that are not forwarded. The pod must not receive credentials, and compression would
+  /// prevent link rewriting. The other headers are regenerated.
   private static let droppedFields: Set<Bytes> = [
     "authorization", "accept-encoding", "host", "expect", "cookie", "x-forwarded-for",
     "x-forwarded-uri", DashboardCookie.keyField,
   ]
 
-  /// Decides about a request that the client is authorized to make. The answer is 400 for a name
-  /// that cannot be read, 404 for an unknown object, and 503 for a Service without a ready pod.
+  /// Handles an authorized request. Throws 400 for an invalid name, 404 for an unknown object, and
+  /// 503 for a Service without a ready pod.
   static func verdict(
     _ exchange: Exchange, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext,
     random: inout PRNG
@@ -30,7 +30,7 @@ public struct ProxyRequest: Equatable, Sendable {
     guard exchange.request.target.utf8.allSatisfy({ $0 > 0x20 }) else {
       throw .badRequest("spaces and control characters in the path must be percent-encoded")
     }
-    // An old view may give an address that is another pod's by now.
+    // A stale view may return an address that now belongs to another pod.
     guard exchange.isFresh else { return .refresh }
     let destination = try ProxyDestination(requested, in: serving.view, random: &random)
     let request = exchange.request
@@ -38,7 +38,8 @@ public struct ProxyRequest: Equatable, Sendable {
       request.target, afterParts: exchange.info.target.parts.count - requested.rest.count)
     let isRootless = !target.hasPrefix(bytes: "/")
     if isRootless, exchange.info.verb == .get, request.fields.upgrades.isEmpty {
-      // Without the slash, a browser would resolve the page's relative links beside the proxy.
+      // Without the slash, a browser would resolve the page's relative links outside the proxy
+      // path.
       let location = Bytes("\(prefix)/\(target)")
       return .respond(APIResponse(StatusCode(rawValue: 301), ["location": location]))
     }
@@ -51,7 +52,7 @@ public struct ProxyRequest: Equatable, Sendable {
         links: ProxyLinks(prefix: prefix, origins: destination.origins)))
   }
 
-  /// Cuts a target behind that many parts of its path, not counting empty ones.
+  /// Splits a target after `count` non-empty path segments.
   private static func split(_ target: String, afterParts count: Int) -> (String, String) {
     let slash = UInt8(ascii: "/")
     var rest = target.utf8[...]
@@ -64,14 +65,14 @@ public struct ProxyRequest: Equatable, Sendable {
     )
   }
 
-  /// Returns the client's fields as a proxy passes them on.
+  /// Returns the client's headers as a proxy forwards them.
   static func fields(of request: APIRequest) -> HeaderFields {
     let given = request.fields
     var fields = HeaderFields(
       given.endToEnd.filter {
         !droppedFields.contains($0.name) && !$0.name.hasPrefix("impersonate-")
       })
-    // HTTP/2 may divide this field, and HTTP/1.1 may not (RFC 9113 §8.2.3).
+    // HTTP/2 may split this header, but HTTP/1.1 may not (RFC 9113 §8.2.3).
     let cookies = DashboardCookie.others(in: given)
     if !cookies.isEmpty { fields.append("cookie", Bytes(cookies.joined(separator: "; "))) }
     let clients = given.list("x-forwarded-for") + [request.address]

@@ -1,33 +1,33 @@
 import Base
 import HTTP
 
-/// One clause of an Accept field (RFC 9110 §12.5.1).
+/// One clause of an Accept header (RFC 9110 §12.5.1).
 struct AcceptClause: Equatable, Sendable {
-  /// In lower case: `application`, `json`; `*` for any.
+  /// The type and subtype in lowercase, such as `application` and `json`. `*` matches any.
   let type: String
   let subtype: String
   let parameters: [Parameter]
-  /// 0...1000
+  /// The weight in thousandths, from 0 to 1000.
   let quality: Int
 
   struct Parameter: Hashable, Sendable {
-    /// In lower case.
+    /// The name in lowercase.
     let name: String
     let value: String
   }
 
-  /// Clauses beyond this many are not read: no client sends so many.
+  /// Further clauses are ignored. No real client sends this many.
   private static let clausesMax = 64
 
   private static let fieldName: Bytes = "accept"
-  /// The whole field of most programs.
+  /// The complete header that most clients send.
   private static let onlyJSON: Bytes = "application/json"
   private static let clausesOfJSON = [
     AcceptClause(type: "application", subtype: "json", parameters: [], quality: 1000)
   ]
 
-  /// What a request accepts, the most wanted first; of equal ones first the more exact, then the
-  /// earlier one. No field means anything.
+  /// Returns the clauses of a request by descending weight, then specificity, then position.
+  /// Without the header, anything is accepted.
   static func clauses(_ fields: HeaderFields) -> [AcceptClause] {
     let lines = fields.values(of: fieldName)
     if lines.count == 1, lines[0] == onlyJSON { return clausesOfJSON }
@@ -61,7 +61,7 @@ struct AcceptClause: Equatable, Sendable {
     self.quality = quality
   }
 
-  /// Nil for an empty clause.
+  /// Fails for an empty clause.
   private init?(_ text: Substring) {
     let parts = text.split(byte: ";", omittingEmptySubsequences: false).map(Self.trimmed)
     guard let range = parts.first, !range.isEmpty else { return nil }
@@ -96,7 +96,7 @@ struct AcceptClause: Equatable, Sendable {
     return String(text.dropFirst().dropLast())
   }
 
-  /// `0.75` as 750; what is no weight counts as 0.
+  /// Parses a weight such as `0.75` as 750. An invalid weight counts as 0.
   private static func quality(_ text: Substring) -> Int {
     let sides = text.split(byte: ".", maxSplits: 1, omittingEmptySubsequences: false)
     guard let integerPart = Int(sides[0]), integerPart == 0 || integerPart == 1 else { return 0 }

@@ -5,16 +5,16 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// `componentstatuses`: how the parts of the control plane are. They are kept nowhere, but found
-/// out when somebody asks.
+/// Serves `componentstatuses`, the health of the control plane components. They are not stored, but
+/// computed for each request.
 ///
-/// kube-apiserver asks a port of each component on its own host. Here components run anywhere, and
-/// each holds a place in an election for as long as it lives: the store tells who does, and by
-/// telling that it is well itself.
+/// kube-apiserver probes a port of each component on its own host. Here components can run
+/// anywhere, and each is a leader election candidate while it runs. One read of the candidates
+/// shows which components are running, and that the store is healthy.
 enum ComponentStatuses {
   fileprivate struct Component {
     let name: String
-    /// Nil for one that is well.
+    /// Nil if the component is healthy.
     let failure: String?
   }
 
@@ -52,7 +52,7 @@ enum ComponentStatuses {
         ListMetadata(revision: 0), now: serving.now))
   }
 
-  /// Named by its singular, unlike all else.
+  /// Unlike other NotFound errors, this one uses the singular resource name.
   private static func notFound(_ name: String) -> APIStatus {
     let kind = Kind(
       group: "", version: "v1", name: "ComponentStatus", plural: "componentstatus",
@@ -76,7 +76,7 @@ enum ComponentStatuses {
     ]
   }
 
-  /// Who is not told of may be well.
+  /// Reports the store's error for every component, although some may be healthy.
   private static func components(storeError reason: String) -> [Component] {
     ["scheduler", "controller-manager", "etcd-0"].map { Component(name: $0, failure: reason) }
   }

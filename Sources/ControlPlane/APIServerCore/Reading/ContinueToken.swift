@@ -2,11 +2,12 @@ import Base
 import JSON
 import Objects
 
-/// Where a list that is read in chunks goes on: opaque to clients.
+/// The position at which a paginated list continues. It is opaque to clients.
 struct ContinueToken: Equatable, Sendable {
-  /// All chunks are of it; nil where it is gone, and the rest is of whatever is there now.
+  /// The revision of all pages. Nil if it was compacted, in which case the rest comes from the
+  /// current state.
   let revision: Int64?
-  /// Below the list's own prefix: the last object that was told, `web` or `ns/web`.
+  /// The last returned object, relative to the list's prefix: `web` or `ns/web`.
   let last: String
 
   private static let version = "keelson/v1"
@@ -17,7 +18,7 @@ struct ContinueToken: Equatable, Sendable {
     self.last = last
   }
 
-  /// Nil for what is no token of ours.
+  /// Fails if the text is not a valid token.
   init?(_ text: String) {
     guard let bytes = Self.decoded(text) else { return nil }
     guard
@@ -31,7 +32,8 @@ struct ContinueToken: Equatable, Sendable {
     self.last = last
   }
 
-  /// Says in Go's words why a text in Base64 holds no JSON. Returns nil for any other text.
+  /// Returns Go's error message for Base64 text that does not contain JSON, or nil for any other
+  /// text.
   static func syntaxError(in text: String) -> String? {
     decoded(text).flatMap(GoSyntaxError.text)
   }
@@ -40,14 +42,14 @@ struct ContinueToken: Equatable, Sendable {
     text.utf8.count <= bytesMax ? Base64.decode(padded(text)) : nil
   }
 
-  /// One or two parts as names are: nothing that leads out of the list's prefix.
+  /// Whether the text is one or two name segments that cannot escape the list's prefix.
   private static func isValidPosition(_ text: String) -> Bool {
     let parts = text.split(byte: "/", omittingEmptySubsequences: false)
     return parts.count <= 2
       && parts.allSatisfy { !$0.isEmpty && $0 != "." && $0 != ".." && !$0.utf8.contains(0) }
   }
 
-  /// Base64 of the alphabet for URLs, without padding (RFC 4648 §5).
+  /// The token in unpadded URL-safe Base64 (RFC 4648 §5).
   var text: String {
     let json: JSONValue = [
       "v": .string(Self.version), "rv": .number(revision ?? -1), "after": .string(last),

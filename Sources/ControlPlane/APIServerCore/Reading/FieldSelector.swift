@@ -3,11 +3,11 @@ import JSON
 import Objects
 import Schemas
 
-/// Which fields an object must have (apimachinery fields.ParseSelector): `a=b,c!=d`.
+/// A field selector such as `a=b,c!=d` (apimachinery fields.ParseSelector).
 struct FieldSelector: Equatable, Sendable {
-  /// All must hold.
+  /// All terms must match.
   private let terms: [Term]
-  /// Terms about the fields of a custom kind are held against objects in this version.
+  /// The version in which custom objects are matched against terms on custom fields.
   private var version: Kind?
 
   struct Term: Hashable, Sendable {
@@ -19,9 +19,9 @@ struct FieldSelector: Equatable, Sendable {
   enum Field: Hashable, Sendable {
     case name
     case namespace
-    /// Among the kind's selectable fields.
+    /// An index into the kind's selectable fields.
     case selectable(Int)
-    /// It is one of a definition's `selectableFields`.
+    /// One of a CRD's `selectableFields`.
     case custom(MemberPath)
   }
 
@@ -31,7 +31,7 @@ struct FieldSelector: Equatable, Sendable {
     self.terms = terms
   }
 
-  /// Throws 400 for what is no selector, and for a field that the kind has no selector of.
+  /// Throws 400 for an invalid selector or a field that the kind does not support.
   init(parsing text: String, of kind: Kind) throws(APIStatus) {
     let selectable = SelectableFields[kind]
     var terms: [Term] = []
@@ -52,16 +52,16 @@ struct FieldSelector: Equatable, Sendable {
 
   var isEverything: Bool { terms.isEmpty }
 
-  /// The one name that an object can have.
+  /// The name that the selector requires, if any.
   var name: String? { required(.name) }
   var namespace: String? { required(.namespace) }
 
-  /// The one value that a field of the kind can have.
+  /// Returns the value that the selector requires for a field, if any.
   func required(_ label: String, of kind: Kind) -> String? {
     SelectableFields[kind].index(of: label).flatMap { required(.selectable($0)) }
   }
 
-  /// With the name that a watch's path says (apiserver ListResource).
+  /// Returns the selector restricted to the name in a watch path (apiserver ListResource).
   func restricted(_ name: String) throws(APIStatus) -> FieldSelector {
     if isEverything {
       return FieldSelector(terms: [Term(field: .name, isEqual: true, value: name)])
@@ -76,8 +76,8 @@ struct FieldSelector: Equatable, Sendable {
     terms.first { $0.field == field && $0.isEqual }?.value
   }
 
-  /// Tells whether the terms about custom fields hold. They count as holding for a state that a
-  /// webhook has still to convert: it is asked about again after that.
+  /// Whether the terms on custom fields match. A state that still needs webhook conversion counts
+  /// as matching, and is checked again afterwards.
   func matchesCustom(_ state: ObjectState) -> Bool {
     guard let custom = version?.custom, !state.needsWebhook(for: custom) else { return true }
     let json = state.json(as: custom)
@@ -90,7 +90,7 @@ struct FieldSelector: Equatable, Sendable {
 
   var hasCustomFields: Bool { version != nil }
 
-  /// Tells whether the other terms hold. `value` gives the kind's field at a place.
+  /// Whether the other terms match. `value` returns the selectable field at an index.
   func matches(_ key: ObjectKey, _ value: (Int) -> String) -> Bool {
     terms.allSatisfy { term in
       let actual: String
@@ -104,7 +104,7 @@ struct FieldSelector: Equatable, Sendable {
     }
   }
 
-  // MARK: - Reading
+  // MARK: - Parsing
 
   private static func field(
     _ label: String, _ selectable: SelectableFields
@@ -120,7 +120,7 @@ struct FieldSelector: Equatable, Sendable {
     }
   }
 
-  /// Between commas that no backslash goes before.
+  /// Splits the text at unescaped commas.
   private static func parts(of text: String) -> [String] {
     var parts: [[UInt8]] = [[]]
     var isEscaped = false
@@ -135,7 +135,7 @@ struct FieldSelector: Equatable, Sendable {
     return parts.map { String(decoding: $0, as: UTF8.self) }
   }
 
-  /// At the first of `!=`, `==`, `=`.
+  /// Splits a term at the first `!=`, `==` or `=`.
   private static func splitTerm(of part: String) -> (String, isEqual: Bool, String)? {
     let bytes = Array(part.utf8)
     var position = 0
@@ -161,7 +161,7 @@ struct FieldSelector: Equatable, Sendable {
     return nil
   }
 
-  /// A backslash stands before a backslash, a comma and an equals sign.
+  /// Removes the backslash that escapes a backslash, a comma or an equals sign.
   private static func unescaped(_ text: String) throws(APIStatus) -> String {
     var unescaped: [UInt8] = []
     var isEscaped = false
@@ -189,7 +189,7 @@ struct FieldSelector: Equatable, Sendable {
   }
 }
 
-/// Which objects of a kind are meant.
+/// A label selector and a field selector.
 struct ObjectSelector: Equatable, Sendable {
   var labels = LabelSelector.everything
   var fields = FieldSelector.everything
@@ -214,10 +214,10 @@ struct ObjectSelector: Equatable, Sendable {
   }
 }
 
-/// What selectors ask of an object, kept when the object itself is not.
+/// The values that selectors match, retained when the object itself is not.
 struct SelectableAttributes: Equatable, Sendable {
   let labels: [String: String]
-  /// One for each of the kind's selectable fields.
+  /// One value for each of the kind's selectable fields.
   let fields: [String]
 
   init(_ object: StoredObject, _ selectable: SelectableFields) {

@@ -3,15 +3,15 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Fills in when a node was heard last, in the Leases of nodes that keep a heartbeat in the store
-/// rather than write a time every few seconds.
+/// Computes `renewTime` for the Leases of nodes that keep a heartbeat in the store instead of
+/// writing a time every few seconds.
 ///
-/// Such a Lease is stored without `renewTime`. The store drops the heartbeat of a node that falls
-/// silent, and the node's condition Ready is Unknown from then on: until then the answer's own time
-/// is the last at which the node was there, afterwards the condition's. The Lease's resourceVersion
-/// stays, and watches tell of no renewals.
+/// Such a Lease is stored without `renewTime`. When a node stops responding, the store removes its
+/// heartbeat and its Ready condition becomes Unknown. Until then `renewTime` is the time of the
+/// response, and afterwards the time of that transition. The resourceVersion does not change, and
+/// watches report no renewals.
 enum HeartbeatLease {
-  /// The object itself where it is none of these.
+  /// Returns the Lease with its `renewTime`, or any other object unchanged.
   static func withRenewTime(
     _ object: StoredObject, in view: ClusterView, now: WallTime
   ) -> StoredObject {
@@ -27,7 +27,6 @@ enum HeartbeatLease {
       modRevision: object.modRevision, lease: object.lease)
   }
 
-  /// The same of an object as it is at one of its revisions.
   static func withRenewTime(_ state: ObjectState, in view: ClusterView, now: WallTime)
     -> ObjectState
   {
@@ -35,7 +34,7 @@ enum HeartbeatLease {
     return ObjectState(withRenewTime(object, in: view, now: now)) ?? state
   }
 
-  /// What a list of one kind tells.
+  /// Fills in the items of a list.
   static func withRenewTime(
     _ items: ListResponseItems, of kind: Kind, in view: ClusterView, now: WallTime
   ) -> ListResponseItems {
@@ -48,7 +47,7 @@ enum HeartbeatLease {
     }
   }
 
-  /// What a watch of one kind begins with.
+  /// Fills in the initial objects of a watch.
   static func withRenewTime(
     _ objects: ArraySlice<StoredObject>, of kind: Kind, in view: ClusterView, now: WallTime
   ) -> ArraySlice<StoredObject> {
@@ -56,7 +55,7 @@ enum HeartbeatLease {
     return objects.map { withRenewTime($0, in: view, now: now) }[...]
   }
 
-  /// Nil for a node that has not said how it is.
+  /// Returns nil for a node that has not reported a Ready condition.
   private static func lastHeartbeat(_ node: StoredObject, _ now: WallTime) -> WallTime? {
     let conditions = node.json["status"]?["conditions"]?.array ?? []
     guard let ready = conditions.first(where: { $0["type"] == "Ready" }) else { return nil }

@@ -1,10 +1,10 @@
 import JSON
 import Objects
 
-/// What the query of a list or a watch says (meta/v1 ListOptions).
+/// The query parameters of a list or a watch (meta/v1 ListOptions).
 struct ListOptions: Equatable, Sendable {
   var selector = ObjectSelector()
-  /// 0: no limit.
+  /// 0 means no limit.
   var limit: Int64 = 0
   var continueText = ""
   var revision = RequestedRevision.latest
@@ -18,7 +18,7 @@ struct ListOptions: Equatable, Sendable {
     case notOlderThan = "NotOlderThan"
   }
 
-  /// 400 and 422 as kube-apiserver answers.
+  /// Throws 400 or 422 for invalid options, as kube-apiserver does.
   init(_ target: APIRequestTarget, of kind: Kind, isWatch: Bool) throws(APIStatus) {
     limit = try Self.number(target["limit"]) ?? 0
     timeoutSeconds = try Self.number(target["timeoutSeconds"])
@@ -109,13 +109,13 @@ struct ListOptions: Equatable, Sendable {
 
 /// The query's resourceVersion.
 enum RequestedRevision: Equatable, Sendable {
-  /// None: the newest.
+  /// Not set: the latest revision.
   case latest
-  /// `0`: whatever is at hand.
+  /// `0`: any cached revision.
   case any
   case at(Int64)
 
-  /// Each verb words its refusal differently.
+  /// The error for an invalid value differs between lists and watches.
   init(_ text: String, isWatch: Bool) throws(APIStatus) {
     if text.isEmpty {
       self = .latest

@@ -1,20 +1,20 @@
 import Objects
 
-/// A selection goes through a list's candidates of one revision in slices, so that a selector over
-/// many objects holds nobody up.
+/// Applies a selector to a list's candidates at one revision in slices, so that a large scan does
+/// not block other requests.
 public struct ListSelection: Sendable {
-  /// One slice looks at this many objects. A look may have to parse the object's text.
+  /// The number of objects in one slice. Matching an object may require parsing it.
   static let sliceCount = 512
 
   let scope: ObjectScope
   let revision: Int64
   private(set) var found: [StoredObject] = []
-  /// More objects match than the limit allows.
+  /// Whether more objects match than the limit allows.
   private(set) var hasMore = false
   private var rest: ArraySlice<StoredObject>
   private let limit: Int64
 
-  /// A limit of 0 takes all that match.
+  /// A limit of 0 selects all matching objects.
   init(_ scope: ObjectScope, among candidates: ArraySlice<StoredObject>, at: Int64, limit: Int64) {
     self.scope = scope
     revision = at

@@ -5,11 +5,11 @@ import Objects
 import Protobuf
 import Schemas
 
-/// What a list tells, in the order of the keys.
+/// The items of a list, in key order.
 enum ListResponseItems: Sendable {
-  /// Of the view.
+  /// Objects from the view.
   case objects(ArraySlice<StoredObject>)
-  /// Of the store, at an older revision.
+  /// Objects from the store, at an older revision.
   case states(ArraySlice<ObjectState>)
 
   var count: Int {
@@ -33,12 +33,12 @@ enum ListResponseItems: Sendable {
   }
 }
 
-/// One list on its way to its client, slice by slice, so that a long one neither holds up the
-/// others nor lies in memory as a whole.
+/// A list response that is encoded slice by slice, so that a large list neither blocks other
+/// requests nor is held in memory completely.
 public struct ListStream: Sendable {
-  /// Of one slice; a list that is no longer is answered at once.
+  /// The maximum size of a slice. A list that fits in one is sent as a single response.
   static let sliceBytesMax = 128 << 10
-  /// Rows take longer than their bytes tell.
+  /// Also limits the item count, because table rows are expensive for their size.
   static let sliceItemsMax = 128
 
   private var representation: Representation
@@ -49,12 +49,11 @@ public struct ListStream: Sendable {
   private var items: ListResponseItems
   private var rest: ListResponseItems
   private var writtenCount = 0
-  /// The list's message: its length stands ahead of it, so that it is sent as a whole.
+  /// The protobuf message. It is sent only when complete, because its length comes first.
   private var message = ByteBuffer()
   private var hasStarted = false
-  /// The head has been sent.
+  /// Whether the response head has been sent.
   var isHeadSent = false
-  /// What the client is warned of.
   var warnings: [String] = []
 
   init(_ plan: ListPlan, _ items: ListResponseItems, _ metadata: ListMetadata, now: WallTime) {
@@ -71,7 +70,7 @@ public struct ListStream: Sendable {
       }
   }
 
-  /// These are all that the list is to tell.
+  /// All items of the list.
   var states: [ObjectState] {
     switch items {
     case .objects(let objects): objects.compactMap(ObjectState.init)
@@ -79,7 +78,7 @@ public struct ListStream: Sendable {
     }
   }
 
-  /// Returns the list with other items. Nothing of it has been sent.
+  /// Returns the list with different items. Call it only before anything is sent.
   func replacingItems(_ states: [ObjectState]) -> ListStream {
     var stream = self
     stream.items = .states(states[...])
@@ -87,21 +86,22 @@ public struct ListStream: Sendable {
     return stream
   }
 
-  /// Of the head: the encoding is known once something has been written.
+  /// The response headers. The encoding is final only after the first bytes are written.
   var fields: HeaderFields {
     var fields = representation.encoding.fields
     if !warnings.isEmpty { fields.append(warnings: warnings) }
     return fields
   }
 
-  /// So many items are still to be written.
+  /// The number of items that remain to be written.
   var remainingCount: Int { rest.count }
 
-  /// What comes next, and whether that is the end. The first bytes come with the type of all.
+  /// Returns the next chunk, and whether it is the last. The first non-empty chunk fixes the
+  /// content type.
   mutating func next() -> (bytes: Bytes, isLast: Bool) {
     if representation.encoding == .protobuf {
       if let next = nextProtobufChunk() { return next }
-      // Some object has no protobuf form: clients read JSON as well.
+      // An object has no protobuf form, so fall back to JSON, which clients also accept.
       representation.encoding = .json
       (rest, writtenCount, hasStarted) = (items, 0, false)
     }
@@ -124,7 +124,7 @@ public struct ListStream: Sendable {
 
   // MARK: - Protobuf
 
-  /// Nil where something cannot be written.
+  /// Returns nil if an object cannot be encoded as protobuf.
   private mutating func nextProtobufChunk() -> (bytes: Bytes, isLast: Bool)? {
     let list = JSONObject(envelope.map { JSONObject.Member(name: $0.name, value: $0.value) })
     if !hasStarted {
@@ -193,7 +193,7 @@ public struct ListStream: Sendable {
     return members
   }
 
-  /// A list of custom objects has its members in the order of their names, as in Kubernetes.
+  /// Whether the list's fields are sorted by name, as Kubernetes does for custom objects.
   private var isSorted: Bool { kind.isCustom && representation.form == .full }
 
   private var listMetadata: JSONValue {
@@ -262,7 +262,7 @@ public struct ListStream: Sendable {
     return JSONValue(written: buffer.take())
   }
 
-  /// Lines after the first go to the right; an empty one stays empty.
+  /// Indents every non-empty line except the first.
   private static func indented(_ text: String, by space: String) -> String {
     var indented: [UInt8] = []
     let bytes = Array(text.utf8)

@@ -2,17 +2,17 @@ import Base
 import HTTP
 import Objects
 
-/// These lists are on their way to their clients. `TimeSharing` decides whose slice is next.
+/// The list responses that are being streamed. `TimeSharing` decides which gets the next slice.
 ///
-/// A list in protobuf is gathered whole before its first byte is sent, since its length comes
-/// first. Only a few lists of a priority level gather at a time. If hundreds did so side by side,
-/// they would fill the memory, and none would end before all do.
+/// A protobuf list is buffered completely before its first byte is sent, because its length comes
+/// first. Only a few lists of each priority level buffer at a time. Hundreds at once would exhaust
+/// memory, and none would finish before the others.
 struct ListStreams: Sendable {
   static let bufferingCountMax = 4
 
   private var entries: [RequestID: Entry] = [:]
   private var bufferingQueues: [String: BufferingQueue] = [:]
-  /// These lists may gather now, and have to ask for time anew. The owner takes them away.
+  /// The lists that may now start buffering and must queue for a time slice. The owner drains them.
   var unblocked = Deque<RequestID>()
 
   private struct Entry: Sendable {
@@ -20,15 +20,16 @@ struct ListStreams: Sendable {
     let claim: TimeSharing.Claim
     var isFirstSlice = true
     var isCongested = false
-    /// The list was passed over while its client lagged, and has to ask for time anew.
+    /// Whether the list was skipped because its client was slow, and must queue for a time slice
+    /// again.
     var wasSkipped = false
-    /// The list is one of its level's `BufferingQueue`.
+    /// Whether the list is in its level's `BufferingQueue`.
     var isBuffering = false
-    /// The stream has ended, and these bytes of it are still to be sent.
+    /// The bytes that remain to be sent after encoding has finished.
     var unsent: Bytes?
   }
 
-  /// These lists of one level gather, or wait for that.
+  /// The lists of one level that are buffering or waiting to buffer.
   private struct BufferingQueue: Sendable {
     var active: [(id: RequestID, flow: UInt64)] = []
     var waiting: [(id: RequestID, flow: UInt64)] = []
@@ -36,7 +37,7 @@ struct ListStreams: Sendable {
 
   struct Slice: Sendable {
     var effects: [APICore.Effect] = []
-    /// The list asks for time for its next slice at once.
+    /// Whether the list queues for its next slice immediately.
     var hasMore: Bool
     /// A full slice costs `TimeSharing.sliceCost`.
     let cost: Int
@@ -57,14 +58,15 @@ struct ListStreams: Sendable {
 
   mutating func congested(_ id: RequestID) { entries[id]?.isCongested = true }
 
-  /// The client reads again. Returns true if the list has to ask for time anew.
+  /// Marks the client as writable. Returns true if the list must queue for a time slice again.
   mutating func resume(_ id: RequestID) -> Bool {
     entries[id]?.isCongested = false
     defer { entries[id]?.wasSkipped = false }
     return entries[id]?.wasSkipped == true
   }
 
-  /// Makes the list's next slice, unless its client is gone or lags. A short list is one answer.
+  /// Encodes the list's next slice, unless its client has disconnected or is slow. A small list is
+  /// sent as one response.
   mutating func slice(_ id: RequestID) -> Slice? {
     guard entries[id]?.isCongested == false, var entry = entries.removeValue(forKey: id) else {
       entries[id]?.wasSkipped = true
@@ -81,7 +83,7 @@ struct ListStreams: Sendable {
     if isLast, entry.isFirstSlice {
       slice.effects = [.respond(id, APIResponse(.ok, entry.stream.fields, body: bytes))]
     } else if !bytes.isEmpty {
-      // Nothing is said before it is known in what form.
+      // The head is sent only once the encoding is known.
       if !entry.stream.isHeadSent { slice.effects.append(.head(id, .ok, entry.stream.fields)) }
       entry.stream.isHeadSent = true
       slice.effects.append(.body(id, bytes, isLast: isLast))
@@ -106,7 +108,8 @@ struct ListStreams: Sendable {
     return false
   }
 
-  /// The next list is the oldest of the flows that have the fewest lists gathering.
+  /// Releases a buffering slot to the oldest waiting list among the flows with the fewest active
+  /// lists.
   private mutating func endBuffering(_ id: RequestID, in level: String) {
     guard var queue = bufferingQueues.removeValue(forKey: level) else { return }
     queue.active.removeAll { $0.id == id }

@@ -2,15 +2,15 @@ import Base
 import Objects
 import ReconcilerKit
 
-/// The objects that a list or a watch is about: a kind's, all or one namespace's, those selected.
+/// The objects that a list or a watch covers: a kind, an optional namespace, and a selector.
 struct ObjectScope: Equatable, Sendable {
-  /// In the version that was asked for.
+  /// The kind, in the requested version.
   let kind: Kind
-  /// Nil for all namespaces, and for kinds without.
+  /// Nil for all namespaces, and for cluster-scoped kinds.
   let namespace: String?
   let selector: ObjectSelector
 
-  /// A namespace that the path does not name may be named by the field selector.
+  /// If the path has no namespace, the field selector may supply one.
   init(_ kind: Kind, namespace: String?, _ selector: ObjectSelector) {
     self.kind = kind
     let selected = kind.isNamespaced ? selector.fields.namespace : nil
@@ -18,7 +18,7 @@ struct ObjectScope: Equatable, Sendable {
     self.selector = selector
   }
 
-  /// The one object that can match; nil where more can, or none is named fully.
+  /// The key of the only object that can match, or nil if the scope does not identify one.
   var singleKey: ObjectKey? {
     guard let name = selector.fields.name, !name.isEmpty,
       kind.isNamespaced == (namespace != nil)
@@ -26,13 +26,13 @@ struct ObjectScope: Equatable, Sendable {
     return ObjectKey(kind, namespace: namespace ?? "", name: name)
   }
 
-  /// What all keys begin with.
+  /// The common prefix of all keys.
   var prefix: String {
     namespace.map { "/registry/\(kind.directory)/\($0)/" } ?? "/registry/\(kind.directory)/"
   }
 
-  /// Those of the view in the order of their keys, behind the key `prefix` + `last`: perhaps more
-  /// than the selector selects.
+  /// Returns the view's objects after the key `prefix` + `last`, in key order. They may include
+  /// objects that the selector does not match.
   func candidates(
     in view: ClusterView, _ labels: ObjectLabelIndex = ObjectLabelIndex(), after last: String? = nil
   ) -> ArraySlice<StoredObject> {
@@ -53,7 +53,7 @@ struct ObjectScope: Equatable, Sendable {
     return found[found.index(after: Bytes(prefix + last))...]
   }
 
-  /// Whether a change of this object can be the scope's.
+  /// Whether the key has the scope's kind and namespace.
   func covers(_ key: ObjectKey) -> Bool {
     key.kind == kind && (namespace.map { $0 == key.namespace } ?? true)
   }

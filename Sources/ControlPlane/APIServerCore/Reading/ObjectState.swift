@@ -5,16 +5,16 @@ import Objects
 import ReconcilerRuntimeCore
 import Schemas
 
-/// One object at one of its revisions, as the store wrote it.
+/// One object at one revision, with its stored value.
 struct ObjectState: Sendable {
   let key: ObjectKey
   let value: Bytes
-  /// Its resourceVersion; 0 for what is not stored.
+  /// The resourceVersion, or 0 for an object that is not stored.
   let revision: Int64
-  /// The same decoded, where it is at hand.
+  /// The decoded object, if it is already available.
   private let decoded: StoredObject?
 
-  /// Nil for a key that is no API object's.
+  /// Fails for a key that is not an API object's.
   init?(_ object: StoredObject) {
     guard let key = object.objectKey else { return nil }
     self.key = key
@@ -30,7 +30,7 @@ struct ObjectState: Sendable {
     decoded = nil
   }
 
-  /// Decodes where that was not done; nil for a value that is no object.
+  /// The object, decoded if necessary. Nil if the value is not an object.
   var object: StoredObject? {
     if let decoded { return decoded }
     return try? StoredObject(
@@ -38,13 +38,13 @@ struct ObjectState: Sendable {
         key: StoreKey.object(key).bytes, modRevision: revision, value: value))
   }
 
-  /// The object as answers show it: with its resourceVersion, in the version that was asked for.
+  /// Returns the object for a response: with its resourceVersion, in the requested version.
   func json(as kind: Kind) -> JSONObject {
     if let custom = kind.custom { return json(as: custom) }
     var json = KindVersion.served(object?.json ?? JSONObject(), as: kind)
     json["kind"] = .string(kind.name)
     json["apiVersion"] = .string(kind.apiVersion)
-    // A version may always write what the one that is kept leaves out.
+    // The requested version may always write fields that the stored version omits.
     if kind.apiVersion != key.kind.apiVersion {
       AlwaysSerializedFields.kubernetes.complete(&json, of: kind)
     }

@@ -2,13 +2,13 @@ import Base
 import JSON
 import Objects
 
-/// A stored object's JSON text, taken apart where answers differ from it: so that it is copied, not
-/// written anew, for every reader.
+/// A stored object's JSON text, split where responses differ from it, so that it can be copied
+/// instead of re-encoded for every reader.
 ///
-/// The store's value has no resourceVersion, and the version that a reader asks for may be another
-/// one than it was stored in. What follows the members that are found is copied as it is.
+/// The stored value has no resourceVersion, and the requested API version may differ from the
+/// stored one. Everything after the located members is copied unchanged.
 struct ObjectText {
-  // Made once: a literal of so many bytes allocates at each use.
+  // Created once, because a literal of this size allocates on each use.
   private static let kindStart = Bytes("\"kind\":\"")
   private static let versionStart = Bytes("\",\"apiVersion\":\"")
   private static let headEnd = Bytes("\",")
@@ -16,15 +16,14 @@ struct ObjectText {
   private static let revisionStart = Bytes("\"resourceVersion\":\"")
 
   private let text: Bytes
-  /// Within the braces of `metadata`.
+  /// The range between the braces of `metadata`.
   let metadata: Range<Int>
-  /// Members ahead of `tail` other than apiVersion, kind and metadata.
+  /// The members before `tail`, other than apiVersion, kind and metadata.
   private var otherMembers: [Range<Int>] = []
-  /// From a comma, or the closing brace, to the end.
+  /// The offset of the comma or closing brace from which the rest is copied.
   private let tail: Int
 
-  /// Nil where the text is not laid out so that it can be copied: without metadata, or with a
-  /// resourceVersion of its own.
+  /// Fails if the text cannot be copied, because it has no metadata or has its own resourceVersion.
   init?(_ value: Bytes) {
     var scanner = TextScanner(value.array)
     guard scanner.consumeByte(UInt8(ascii: "{")) else { return nil }
@@ -59,8 +58,8 @@ struct ObjectText {
     text = Bytes(scanner.text)
   }
 
-  /// The whole object. `kind`: nil for an item of a list, whose kind the list tells; `revision`: 0
-  /// for what is not stored.
+  /// Writes the complete object. `kind` is nil for a list item, and `revision` is 0 for an object
+  /// that is not stored.
   func write(into buffer: inout ByteBuffer, kind: Kind?, revision: Int64) {
     buffer.reserve(text.count + 96)
     buffer.write(UInt8(ascii: "{"))
@@ -83,7 +82,7 @@ struct ObjectText {
     buffer.write(text.dropFirst(tail))
   }
 
-  /// The object's metadata as a kind of its own (meta/v1 PartialObjectMetadata).
+  /// Writes the object's metadata as meta/v1 PartialObjectMetadata.
   func writePartial(into buffer: inout ByteBuffer, apiVersion: String, revision: Int64) {
     buffer.write(UInt8(ascii: "{"))
     buffer.write("\"kind\":\"PartialObjectMetadata\",\"apiVersion\":\"\(apiVersion)\",")
@@ -104,7 +103,8 @@ struct ObjectText {
   }
 }
 
-/// Walks over JSON that a parser has accepted: it finds ends, and checks no more than that.
+/// Scans JSON that a parser has already accepted. It finds the ends of values and validates nothing
+/// else.
 private struct TextScanner {
   enum Name {
     case apiVersion
@@ -127,7 +127,7 @@ private struct TextScanner {
 
   func isAt(_ byte: UInt8) -> Bool { offset < text.count && text[offset] == byte }
 
-  /// Space, the byte, space.
+  /// Consumes the byte and the whitespace around it.
   mutating func consumeByte(_ byte: UInt8) -> Bool {
     skipSpace()
     guard isAt(byte) else { return false }
@@ -136,7 +136,7 @@ private struct TextScanner {
     return true
   }
 
-  /// A member's name and its colon. A name with an escape counts as another one.
+  /// Consumes a member name and its colon. A name with an escape counts as `other`.
   mutating func name() -> Name? {
     let start = offset + 1
     guard skipString() else { return nil }
@@ -163,7 +163,7 @@ private struct TextScanner {
     return true
   }
 
-  /// What is between an object's braces, without space around it.
+  /// Consumes an object and returns the range between its braces, without surrounding whitespace.
   mutating func objectWithoutResourceVersion() -> Range<Int>? {
     guard consumeByte(UInt8(ascii: "{")) else { return nil }
     let start = offset
@@ -184,7 +184,7 @@ private struct TextScanner {
     return skipRestOfString()
   }
 
-  /// From a string's first quotation mark on.
+  /// Skips a string, starting at its opening quotation mark.
   private mutating func skipRestOfString() -> Bool {
     var position = text.unescapedTextEnd(from: offset + 1)
     while position < text.count {
@@ -215,7 +215,7 @@ private struct TextScanner {
   }
 
   private mutating func skipNested() -> Bool {
-    // Every reader's object comes by here: by local places, which stay in registers.
+    // This is a hot path for all reads, so it uses local variables, which stay in registers.
     let text = text
     var position = offset
     var depth = 0

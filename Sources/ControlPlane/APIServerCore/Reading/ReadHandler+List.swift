@@ -4,14 +4,14 @@ import HTTP
 import Objects
 import Schemas
 
-/// What a list has read of an old revision so far, page by page.
+/// The progress of a list that is read from the store at an old revision, page by page.
 struct ListProgress: Sendable {
   var found: [ObjectState] = []
-  /// Where the next page begins.
+  /// The first key of the next page.
   var from: Bytes
 }
 
-/// Lists: from the view, or at an older revision from the store.
+/// Serves lists from the view, or from the store for an older revision.
 extension ReadHandler {
   static func list(
     _ scope: ObjectScope, _ options: ListOptions, _ exchange: inout Exchange,
@@ -42,7 +42,7 @@ extension ReadHandler {
       return list.verdict(serving, after: nil)
     case .any:
       guard serving.isReady else { return .refresh }
-      // Of whatever is at hand, kube-apiserver gives all.
+      // kube-apiserver ignores the limit for resourceVersion 0.
       return list.unlimited.verdict(serving, after: nil)
     case .at(let revision):
       if let verdict = try waitForRevision(revision, exchange, serving) { return verdict }
@@ -72,14 +72,14 @@ extension ReadHandler {
   }
 }
 
-/// One list: what, how much of it, and for whom.
+/// The scope, format and limit of a list request.
 struct ListPlan: Sendable {
   let scope: ObjectScope
   let representation: Representation
-  /// 0: all.
+  /// 0 means no limit.
   var limit: Int64
 
-  /// Keys in one page of the store.
+  /// The maximum number of keys in one page from the store.
   private static let pageKeysMax: Int64 = 500
 
   var unlimited: ListPlan {
@@ -88,7 +88,7 @@ struct ListPlan: Sendable {
     return all
   }
 
-  /// From the view.
+  /// Serves the list from the view.
   fileprivate func verdict(_ serving: ServerContext, after last: String?) -> HandlerAction {
     let candidates = scope.candidates(in: serving.view, serving.labels, after: last)
     var metadata = ListMetadata(revision: serving.revision)
@@ -117,7 +117,7 @@ struct ListPlan: Sendable {
     return stream(.objects(selection.found[...]), metadata, serving)
   }
 
-  /// From the store, at a revision, in as many pages as it takes.
+  /// Serves the list from the store at a revision, reading as many pages as needed.
   fileprivate func read(
     _ revision: Int64, after last: String?, _ exchange: inout Exchange, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
@@ -128,7 +128,7 @@ struct ListPlan: Sendable {
       exchange.lastResult = nil
       if let verdict = try addPage(page, at: revision, &progress, serving) { return verdict }
     case .compacted:
-      // No fresher view brings it back.
+      // Respond directly, because a retry with a fresher view cannot undo a compaction.
       let status = last.map { APIStatus.expiredContinue(ContinueToken(revision: nil, last: $0)) }
       return .respond((status ?? .expiredList).response)
     case .shell, .committed, .storeFailed, nil: break
@@ -144,7 +144,7 @@ struct ListPlan: Sendable {
     return .read(request)
   }
 
-  /// Nil: another page is needed.
+  /// Adds a page to the progress. Returns nil if another page is needed.
   private func addPage(
     _ page: RangeResponse, at revision: Int64, _ progress: inout ListProgress,
     _ serving: ServerContext

@@ -7,9 +7,9 @@ import ReconcilerKit
 import ReconcilerRuntimeCore
 import Schemas
 
-/// GET: one object, a list, a watch.
+/// Handles get, list and watch requests.
 enum ReadHandler {
-  /// How long a revision is waited for that the store does not have yet.
+  /// How long to wait for a revision that the store does not have yet.
   static let futureRevisionTimeout = Duration.seconds(3)
 
   static func verdict(
@@ -69,13 +69,13 @@ enum ReadHandler {
           try self.state(value, key, serving.view)
         }
       } else if serving.isReady, exchange.storeRevision == nil {
-        // One read of the store tells all who ask meanwhile how new the view must be.
+        // One store read gives all concurrent requests the revision that the view must reach.
         exchange.waitsBriefly = true
         return .refresh
       } else if serving.isReady, let needed = exchange.storeRevision, serving.revision >= needed {
         state = serving.view[key].flatMap(ObjectState.init)
       } else {
-        // However late the view is, the store has the object.
+        // The view is behind, so read the object from the store.
         return .read(RangeRequest(key: StoreKey.object(key).bytes))
       }
     case .any:
@@ -88,7 +88,7 @@ enum ReadHandler {
       if state == nil { throw APIStatus(.notFound(key.kind, name: key.name)) }
     }
     guard let state else {
-      // The store itself has said so: no fresher view would tell more.
+      // This result came from the store, so a retry with a fresher view is pointless.
       return .respond(APIStatus(.notFound(key.kind, name: key.name)).response)
     }
     guard let custom = version.custom else {
@@ -109,7 +109,7 @@ enum ReadHandler {
     }
   }
 
-  /// What a path shows: the object itself, or a part of it that can be read.
+  /// Returns what the path addresses: the object itself or a readable subresource.
   private static func aspect(_ info: RequestInfo) throws(APIStatus) -> ObjectAspect {
     guard let name = info.resource?.subresource, !name.isEmpty else { return .mainResource }
     guard let verbs = ServedSubresources.verbs(of: name, below: info),
@@ -145,8 +145,8 @@ enum ReadHandler {
     }
   }
 
-  /// Nil once the view holds the revision; a revision that the store does not have is waited for a
-  /// while.
+  /// Returns nil once the view has reached the revision. Waits for a limited time for a revision
+  /// that the store does not have.
   static func waitForRevision(
     _ revision: Int64, _ exchange: Exchange, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction? {
@@ -171,7 +171,8 @@ extension APIStatus {
     return status
   }
 
-  /// A chunk's revision is compacted: `token` reads the rest from what is there now.
+  /// The error for a page whose revision was compacted. `token` continues the list from the current
+  /// state.
   static func expiredContinue(_ token: ContinueToken) -> APIStatus {
     var status = APIStatus(
       410, "Expired",

@@ -4,15 +4,16 @@ import JSON
 import Objects
 import Schemas
 
-/// Objects and documents as a client accepts them.
+/// Encodes objects and documents in the format that a client accepts.
 extension Representation {
-  /// Where an object's text stands: in a list, its kind is the list's to tell.
+  /// Where an object appears. A list item omits its kind, which the list specifies.
   enum Position {
     case standalone
     case item
   }
 
-  /// A stored object. `kind`: in the version that was asked for; `now`: for the ages in tables.
+  /// Returns the response for a stored object. `kind` is in the requested version, and `now` is
+  /// used for ages in tables.
   func response(
     _ status: StatusCode, _ state: ObjectState, as kind: Kind, now: WallTime
   ) -> APIResponse {
@@ -20,7 +21,7 @@ extension Representation {
     switch form {
     case .full, .partial:
       write(state, as: kind, .standalone, into: &buffer)
-      // As it is, it is not copied once more.
+      // Compact JSON needs no further copy.
       if encoding == .json, !isPretty {
         buffer.write(UInt8(ascii: "\n"))
         return APIResponse(status, encoding.fields, body: buffer.take())
@@ -34,14 +35,16 @@ extension Representation {
     return response(status, json: buffer.take())
   }
 
-  /// What is stored nowhere, such as a Scale, a Status or a review: whole, in whatever form.
+  /// Returns the response for an object that is not stored, such as a Scale, a Status or a review.
+  /// It is always sent complete.
   func response(_ status: StatusCode, document: JSONObject) -> APIResponse {
     var document = document
     AlwaysSerializedFields.kubernetes.complete(&document)
     return response(status, json: document.bytes)
   }
 
-  /// For who has compact JSON at hand. What has no protobuf form is JSON, as clients can tell.
+  /// Returns the response for compact JSON. An object without a protobuf form is sent as JSON, with
+  /// that content type.
   func response(_ status: StatusCode, json: Bytes) -> APIResponse {
     var encoding = encoding
     let body: Bytes
@@ -73,7 +76,7 @@ extension Representation {
     return try? ProtobufObject.encode(object)
   }
 
-  /// Compact JSON of a whole object or its metadata.
+  /// Writes the compact JSON of a complete object or its metadata.
   func write(
     _ state: ObjectState, as kind: Kind, _ position: Position, into buffer: inout ByteBuffer
   ) {
@@ -128,9 +131,9 @@ extension JSONValue {
   }
 }
 
-/// What a list tells of itself (meta/v1 ListMeta).
+/// The metadata of a list (meta/v1 ListMeta).
 struct ListMetadata: Equatable, Sendable {
-  /// 0 for what is not stored.
+  /// 0 for a list that is not stored.
   var revision: Int64
   var continueToken: String?
   var remainingItemCount: Int64?
@@ -155,7 +158,7 @@ struct TableDocument: Sendable {
   private let kind: Kind
   private let table: ObjectTable
 
-  /// The representation is one as a table.
+  /// The representation's form must be a table.
   init(_ representation: Representation, _ kind: Kind) {
     guard case .table(let version) = representation.form else {
       preconditionFailure("a table was not asked for")
@@ -168,7 +171,7 @@ struct TableDocument: Sendable {
 
   var columns: JSONValue { .array(table.columns.map(\.json)) }
 
-  /// Up to the first row. Frames of a watch after the first one have no columns.
+  /// Writes everything before the first row. Watch events after the first omit the columns.
   func writeHead(into buffer: inout ByteBuffer, _ metadata: ListMetadata?, columns: Bool) {
     buffer.write("{\"kind\":\"Table\",\"apiVersion\":\"meta.k8s.io/\(version)\",\"metadata\":")
     (metadata?.json ?? .object(JSONObject())).write(into: &buffer)
@@ -177,7 +180,7 @@ struct TableDocument: Sendable {
     buffer.write(",\"rows\":[")
   }
 
-  /// Without the comma ahead of it.
+  /// Writes a row, without a leading comma.
   func writeRow(_ state: ObjectState, now: WallTime, into buffer: inout ByteBuffer) {
     var object = state.object
     if kind.isCustom { object = object?.retyped(as: kind, state.json(as: kind)) }

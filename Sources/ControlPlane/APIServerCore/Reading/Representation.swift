@@ -4,13 +4,13 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// How a client wants what it asked for: its Accept field and query say.
+/// The response format that a client requests with its Accept header and query.
 struct Representation: Hashable, Sendable {
   var encoding = Encoding.json
   var form = Form.full
-  /// Line breaks, as for people (`?pretty=true`, curl, browsers).
+  /// Whether to indent the output for humans (`?pretty=true`, curl, browsers).
   var isPretty = false
-  /// What a table's rows hold beside their cells.
+  /// The object data that each table row includes besides its cells.
   var rowObject = RowObject.metadata
 
   enum Encoding: Hashable, Sendable {
@@ -21,7 +21,7 @@ struct Representation: Hashable, Sendable {
 
   enum Form: Hashable, Sendable {
     case full
-    /// PartialObjectMetadata, or a list of them. The version is the one asked for.
+    /// PartialObjectMetadata or a list of them, in the requested version.
     case partial(version: String)
     case table(version: String)
 
@@ -37,21 +37,21 @@ struct Representation: Hashable, Sendable {
     case none = "None"
   }
 
-  /// What is to be represented: not every form is one of everything.
+  /// The type of response content. Not every form is available for every subject.
   enum Subject: Sendable {
     case object
     case list
     case watch
-    /// An object that is never kept, such as a review or a Binding: no table shows it.
+    /// An object that is never stored, such as a review or a Binding. It has no table form.
     case document
   }
 
-  /// JSON of whole objects.
+  /// Complete objects as JSON.
   static let plain = Representation()
 
   private init() {}
 
-  /// Throws 406 where no clause can be met, and 422 for an includeObject that there is not.
+  /// Throws 406 if no Accept clause can be satisfied, and 422 for an invalid includeObject.
   init(_ exchange: Exchange, of subject: Subject) throws(APIStatus) {
     try self.init(
       exchange.request.fields, exchange.info.target, of: subject,
@@ -68,7 +68,7 @@ struct Representation: Hashable, Sendable {
       else { continue }
       isMediaTypeKnown = true
       guard let form = Self.form(clause, encoding, subject) else { continue }
-      // A custom object has no protobuf form, though its metadata has.
+      // A custom object has no protobuf form, although its metadata does.
       if isCustom, encoding == .protobuf, form == .full { continue }
       self.encoding = encoding
       self.form = form
@@ -79,7 +79,8 @@ struct Representation: Hashable, Sendable {
     throw isMediaTypeKnown ? .notAcceptable : .noSuchMediaType(of: subject)
   }
 
-  /// In the server's order: what `*/*` gets comes first. A watch of YAML has no frames.
+  /// Returns the encodings in order of preference; `*/*` gets the first. Watches exclude YAML,
+  /// which has no framing.
   private static func encodings(of subject: Subject) -> [Encoding] {
     switch subject {
     case .object, .list, .document: encodings
@@ -87,11 +88,11 @@ struct Representation: Hashable, Sendable {
     }
   }
 
-  // Made once: an array allocates at each use.
+  // Created once, because an array literal allocates on each use.
   private static let encodings: [Encoding] = [.json, .yaml, .protobuf]
   private static let framedEncodings: [Encoding] = [.json, .protobuf]
 
-  /// Nil for a form that there is not.
+  /// Returns nil for an unsupported form.
   private static func form(
     _ clause: AcceptClause, _ encoding: Encoding, _ subject: Subject
   ) -> Form? {
@@ -110,7 +111,7 @@ struct Representation: Hashable, Sendable {
     }
   }
 
-  /// As kube-apiserver takes some clients for people (apiserver negotiate.go isPrettyPrint).
+  /// Like kube-apiserver, treats some user agents as humans (apiserver negotiate.go isPrettyPrint).
   private static func wantsPretty(
     _ clause: AcceptClause, _ fields: HeaderFields, _ target: APIRequestTarget
   ) -> Bool {
@@ -157,7 +158,7 @@ extension Representation.Encoding {
     }
   }
 
-  /// Of an answer in it.
+  /// The headers of a response in this encoding.
   var fields: HeaderFields {
     switch self {
     case .json: Self.jsonFields
@@ -166,7 +167,7 @@ extension Representation.Encoding {
     }
   }
 
-  // Made once: a text of so many bytes allocates at each use.
+  // Created once, because a literal of this size allocates on each use.
   private static let jsonFields: HeaderFields = [FieldName.contentType: jsonType]
   private static let yamlFields: HeaderFields = [FieldName.contentType: yamlType]
   private static let protobufFields: HeaderFields = [FieldName.contentType: protobufType]
@@ -180,11 +181,12 @@ extension APIStatus {
     "application/json, application/yaml, "
     + "application/vnd.kubernetes.protobuf"
 
-  /// The media type is served, but not as it was asked for.
+  /// The error for a supported media type with unsupported parameters.
   fileprivate static let notAcceptable = APIStatus(
     406, "NotAcceptable", "only the following media types are accepted: \(mediaTypes)", Details())
 
-  /// A media type that nothing is served in: refused before the resource's own handler.
+  /// Returns the error for an unsupported media type, which is rejected before the resource's
+  /// handler.
   fileprivate static func noSuchMediaType(of subject: Representation.Subject) -> APIStatus {
     let streams =
       ", application/json;stream=watch, application/vnd.kubernetes.protobuf;stream=watch"
@@ -198,7 +200,7 @@ extension APIStatus {
       "406: Not Acceptable\n\nAvailable representations: \(mediaTypes)\(more)", Details())
   }
 
-  /// 422 about the options in a query (meta/v1 ListOptions, ...).
+  /// Returns a 422 for invalid query options, such as meta/v1 ListOptions.
   static func invalidOptions(_ kind: String, _ errors: [FieldError]) -> APIStatus {
     let options = Kind(
       group: "meta.k8s.io", version: "v1", name: kind, plural: "", isNamespaced: false)

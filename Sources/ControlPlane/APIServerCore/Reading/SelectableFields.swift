@@ -6,13 +6,13 @@ import Objects
 /// (Kubernetes' registry strategies' ToSelectableFields and the versions' field labels).
 struct SelectableFields: Sendable {
   struct Field: Hashable, Sendable {
-    /// As selectors name it: `spec.nodeName`.
+    /// The name in selectors, such as `spec.nodeName`.
     let label: String
-    /// Where the value is, and where else when that is empty.
+    /// The paths of the value. The first non-empty value is used.
     let paths: [[String]]
-    /// What an absent one counts as.
+    /// The value of a missing field.
     let defaultValue: String
-    /// Other names that a version of the API has for it.
+    /// The field's names in other API versions.
     let aliases: [String]
 
     init(_ label: String, at paths: String..., defaultValue: String = "", aliases: [String] = []) {
@@ -47,7 +47,7 @@ struct SelectableFields: Sendable {
     fields.firstIndex { $0.label == label || $0.aliases.contains(label) }
   }
 
-  /// One for each field, in their order.
+  /// Returns the value of each field, in order.
   func values(of object: JSONObject) -> [String] { fields.map { $0.value(in: object) } }
 
   private static let none = SelectableFields(fields: [])

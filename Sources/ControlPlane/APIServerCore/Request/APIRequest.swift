@@ -2,7 +2,7 @@ public import Base
 public import HTTP
 public import JSON
 
-/// Numbers the requests of one API server's life.
+/// Identifies a request within one API server process.
 public struct RequestID: Hashable, Comparable, Sendable {
   public let number: UInt64
 
@@ -13,21 +13,21 @@ public struct RequestID: Hashable, Comparable, Sendable {
   public static func < (left: RequestID, right: RequestID) -> Bool { left.number < right.number }
 }
 
-/// A whole request as the shell received it.
+/// A complete request as the shell received it.
 public struct APIRequest: Sendable {
-  /// `GET`, ...
+  /// The HTTP method, such as `GET`.
   public let method: String
-  /// Path and query as they came, percent-encoded.
+  /// The path and query as received, percent-encoded.
   public let target: String
-  /// What method and target mean; nil where they mean nothing.
+  /// The parsed method and target, or nil if they are invalid.
   public let info: RequestInfo?
   public var fields: HeaderFields
   public var body: Bytes
-  /// From the client's verified certificate; nil where it showed none.
+  /// The client's verified certificate, or nil if it presented none.
   public var certificate: ClientCertificate?
   /// The client's address, for logs and warnings.
   public var address: String
-  /// Host and port by which the client reached this server, as it says; empty where it does not.
+  /// The host and port that the client used to reach this server, or empty if it sent none.
   public var authority = ""
 
   public init(
@@ -42,14 +42,14 @@ public struct APIRequest: Sendable {
   }
 }
 
-/// Who a verified client certificate speaks for: user is the CN, groups are the O.
+/// The identity in a verified client certificate. The CN is the user name, and the O values are the
+/// groups.
 public struct ClientCertificate: Equatable, Sendable {
   public let commonName: String
   public let organizations: [String]
-  /// SHA-256 of the certificate in DER, in lower-case hexadecimal digits; empty where it is not
-  /// told.
+  /// The SHA-256 of the DER certificate in lowercase hexadecimal, or empty if unknown.
   public let fingerprint: String
-  /// The certificate ends at this time, where that is told.
+  /// The certificate's expiry, if known.
   public let notAfter: WallTime?
 
   public init(
@@ -62,7 +62,7 @@ public struct ClientCertificate: Equatable, Sendable {
   }
 }
 
-/// A whole answer.
+/// A complete response.
 public struct APIResponse: Hashable, Sendable {
   public var status: StatusCode
   public var fields: HeaderFields

@@ -1,19 +1,19 @@
 import HTTP
 import JSON
 
-/// A request's path and query, percent-decoded (RFC 3986 §2.1; in the query also `+` for a space,
-/// as Go's url.ParseQuery has it).
+/// A request's path and query, percent-decoded (RFC 3986 §2.1). In the query, `+` means a space, as
+/// in Go's url.ParseQuery.
 public struct APIRequestTarget: Equatable, Sendable {
-  /// Decoded, from the first slash on.
+  /// The decoded path, starting with a slash.
   public let path: String
-  /// The path's parts, decoded each by itself: no part is empty.
+  /// The non-empty path segments, each decoded separately.
   public let parts: [String]
   private let query: URLQuery
 
-  /// Nil for a target that is no path, or that no percent-decoding makes UTF-8 of.
+  /// Fails if the target is not a path or does not decode to UTF-8.
   public init?(_ target: String) {
-    // By bytes in one array: going through characters or slices of text costs more than all the
-    // rest.
+    // Works on one byte array, because iterating over characters or substrings costs more than all
+    // the rest.
     let bytes = Array(target.utf8)
     let mark = Self.offset(of: UInt8(ascii: "?"), in: bytes, from: 0, to: bytes.count)
     guard bytes.first == UInt8(ascii: "/"),
@@ -43,7 +43,7 @@ public struct APIRequestTarget: Equatable, Sendable {
     self.query = query
   }
 
-  /// The first place of the byte, or `end`.
+  /// Returns the first offset of the byte, or `end`.
   private static func offset(
     of byte: UInt8, in bytes: [UInt8], from start: Int, to end: Int
   ) -> Int {
@@ -52,12 +52,12 @@ public struct APIRequestTarget: Equatable, Sendable {
     return offset
   }
 
-  /// The first value of a parameter; nil where the query does not have it.
+  /// The first value of a query parameter, or nil if it is absent.
   public subscript(name: String) -> String? { query[name] }
 
-  /// A boolean parameter; nil where the query does not have it. Clients of many languages write
-  /// `True` and `1`, so only `false` and `0` say no, in any letter case, and a name without a value
-  /// says yes (apimachinery Convert_Slice_string_To_bool).
+  /// Returns a Boolean query parameter, or nil if it is absent. Clients write `True` and `1`, so
+  /// only `0` and `false` (in any case) are false, and an empty value is true (apimachinery
+  /// Convert_Slice_string_To_bool).
   func flag(_ name: String) -> Bool? {
     self[name].map { $0 != "0" && $0.lowercased() != "false" }
   }

@@ -4,17 +4,18 @@ public import JSON
 import Objects
 public import ReconcilerKit
 
-/// What went wrong, as clients read it (meta/v1 Status).
+/// An API error (meta/v1 Status).
 public struct APIStatus: Error, Equatable, Sendable {
-  /// HTTP's code.
+  /// The HTTP status code.
   public var code: Int
   /// meta/v1 StatusReason; empty for none.
   public var reason: String
   public var message: String
   @IndirectOptional public var details: Details?
-  /// A list that cannot go on says how to (410).
+  /// The token with which a client can continue an expired list (410).
   public var continueToken: String?
-  /// Answered as a line of plain text: what kube-apiserver says outside of its API's paths.
+  /// Whether the error is sent as a line of plain text, as kube-apiserver does outside the API
+  /// paths.
   public var isText = false
 
   public struct Details: Equatable, Sendable {
@@ -55,7 +56,7 @@ public struct APIStatus: Error, Equatable, Sendable {
 }
 
 extension APIStatus {
-  /// As kube-apiserver answers what its registry refuses.
+  /// Converts a registry rejection to the status that kube-apiserver returns.
   public init(_ rejection: Rejection) {
     self.init(rejection.code, rejection.reason, rejection.message, Details(rejection))
   }
@@ -64,14 +65,14 @@ extension APIStatus {
     APIStatus(400, "BadRequest", message)
   }
 
-  /// A path that nothing is served under.
+  /// The error for an unknown API path.
   public static let noSuchPath = APIStatus(
     404, "NotFound", "the server could not find the requested resource", Details())
 
-  /// A path outside of the API that nothing is served under.
+  /// The error for an unknown path outside the API.
   static let pageNotFound = text(404, "404 page not found")
 
-  /// The answer is the message, on a line of its own (Go's http.Error).
+  /// Returns an error that is sent as one line of plain text (Go's http.Error).
   static func text(_ code: Int, _ message: String) -> APIStatus {
     var status = APIStatus(code, "", message)
     status.isText = true
@@ -84,7 +85,7 @@ extension APIStatus {
     return status
   }
 
-  /// `message` of a request that took too long.
+  /// Returns the error for a request that timed out.
   public static func timeout(_ message: String) -> APIStatus {
     APIStatus(504, "Timeout", "Timeout: \(message)", Details())
   }
@@ -102,7 +103,8 @@ extension APIStatus {
     return .object(object)
   }
 
-  /// Errors are JSON whatever a client accepts: every client reads that.
+  /// The error as a response. It is JSON regardless of the Accept header, because every client can
+  /// read that.
   public var response: APIResponse {
     let status = StatusCode(rawValue: UInt16(clamping: code))
     guard !isText else {

@@ -1,15 +1,16 @@
 public import Objects
 
-/// What a request is about, from its method, path and query alone (apiserver RequestInfoFactory).
+/// The verb and resource of a request, parsed from its method, path and query (apiserver
+/// RequestInfoFactory).
 ///
-/// Read once for each request and never changed: an object, so that handing it on copies nothing.
+/// It is parsed once and immutable. It is a class, so that passing it copies nothing.
 public final class RequestInfo: Sendable {
   public let verb: Verb
-  /// Nil for a path that names no resource: `/healthz`, `/openapi/v3`, `/apis`.
+  /// Nil for a non-resource path such as `/healthz`, `/openapi/v3` or `/apis`.
   public let resource: ResourceRequest?
   public let target: APIRequestTarget
 
-  /// As RBAC names them.
+  /// The verbs as RBAC names them.
   public enum Verb: String, Hashable, Sendable {
     case get
     case list
@@ -19,7 +20,7 @@ public final class RequestInfo: Sendable {
     case patch
     case delete
     case deletecollection
-    /// Of a path without resource; RBAC knows these by the method in lower case.
+    /// The verbs of non-resource paths, for which RBAC uses the lowercase HTTP method.
     case post
     case put
     case head
@@ -30,24 +31,24 @@ public final class RequestInfo: Sendable {
   public final class ResourceRequest: Sendable {
     public let group: String
     public let version: String
-    /// As the path spells it: `pods`.
+    /// The resource name in the path, such as `pods`.
     public let plural: String
-    /// Empty for none.
+    /// Empty if there is no subresource.
     public let subresource: String
-    /// What follows the subresource: of `proxy` only.
+    /// The path segments after the subresource. Only `proxy` uses them.
     public let rest: [String]
     /// Empty for all namespaces and for cluster-wide resources.
     public let namespace: String
     /// Empty for a collection.
     public let name: String
-    /// The resource of that name; nil for metrics, and for what is not served. A custom resource is
-    /// here once `Exchange.resolve(in:)` has found it.
+    /// The resource with that name, or nil for metrics and for resources that are not served. A
+    /// custom resource is set by `Exchange.resolve(in:)`.
     public let resource: Resource?
-    /// Of `/api/v1/watch/pods`, which watches without being asked to by its query: deprecated, and
-    /// all that some clients know.
+    /// Whether the path has the form `/api/v1/watch/pods`. It is deprecated, but some clients
+    /// support no other way to watch.
     let isWatchPath: Bool
 
-    /// As RBAC and messages name it: `pods`, `pods/log`.
+    /// The name in RBAC rules and messages, such as `pods` or `pods/log`.
     public var qualifiedPlural: String {
       subresource.isEmpty ? plural : "\(plural)/\(subresource)"
     }
@@ -59,7 +60,7 @@ public final class RequestInfo: Sendable {
       self.resource = resource
     }
 
-    /// Nil where the path names no resource.
+    /// Fails for a non-resource path.
     fileprivate init?(_ parts: [String]) {
       var rest: ArraySlice<String>
       switch parts.first {
@@ -73,8 +74,8 @@ public final class RequestInfo: Sendable {
       }
       isWatchPath = rest.first == "watch" && rest.count > 1
       if isWatchPath { rest = rest.dropFirst() }
-      // `namespaces/N/pods` lies in a namespace; `namespaces/N`, `namespaces/N/status` and
-      // `namespaces/N/finalize` are about the namespace itself.
+      // `namespaces/N/pods` is a resource in a namespace. `namespaces/N`, `namespaces/N/status` and
+      // `namespaces/N/finalize` address the namespace itself.
       var namespace = ""
       if rest.first == "namespaces", rest.count > 2 {
         let third = rest[rest.startIndex + 2]
@@ -94,7 +95,7 @@ public final class RequestInfo: Sendable {
     }
   }
 
-  /// Nil for a target that cannot be read, or a method that HTTP's APIs do not have.
+  /// Fails for an invalid target or an unsupported method.
   public init?(method: String, target text: String) {
     guard let target = APIRequestTarget(text) else { return nil }
     let resource = ResourceRequest(target.parts)
@@ -110,7 +111,7 @@ public final class RequestInfo: Sendable {
     self.verb = verb
   }
 
-  /// Makes the same request for a resource that a definition brings, or brings no longer.
+  /// Copies the request with the custom resource that a CRD defines, or nil if it no longer does.
   init(_ info: RequestInfo, resource: Resource?) {
     (verb, target) = (info.verb, info.target)
     self.resource = info.resource.map { ResourceRequest($0, resource: resource) }
@@ -119,7 +120,7 @@ public final class RequestInfo: Sendable {
   private static func verb(
     _ method: String, of resource: ResourceRequest, _ target: APIRequestTarget
   ) -> Verb? {
-    // Whatever the method: the handler refuses all but GET.
+    // This applies to any method; the handler rejects all but GET.
     if resource.isWatchPath { return .watch }
     switch method {
     case "POST": return .create

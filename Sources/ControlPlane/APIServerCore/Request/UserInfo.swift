@@ -1,9 +1,9 @@
-/// Who asks (authentication/v1 UserInfo).
+/// The user of a request (authentication/v1 UserInfo).
 public struct UserInfo: Equatable, Sendable {
   public var name: String
   public var uid: String
   public var groups: [String]
-  /// In the order of their names.
+  /// Sorted by name.
   public var extra: [Extra]
 
   public struct Extra: Equatable, Sendable {
@@ -23,7 +23,7 @@ public struct UserInfo: Equatable, Sendable {
     self.extra = extra
   }
 
-  /// Who shows nothing.
+  /// The user of a request without credentials.
   public static let anonymous = UserInfo(
     name: "system:anonymous", groups: ["system:unauthenticated"])
 }

@@ -2,15 +2,16 @@ import Base
 import HTTP
 
 extension HeaderFields {
-  /// One `Warning` field for each text (RFC 7234 §5.5, code 299), as kubectl prints them.
+  /// Appends one `Warning` header for each text (RFC 7234 §5.5, code 299), which kubectl prints.
   mutating func append(warnings: [String]) {
     for warning in Self.bounded(warnings) {
       append("warning", Bytes("299 - \(Self.quoted(warning))"))
     }
   }
 
-  /// If the warnings of one answer have more characters than this, each is cut to `truncatedLength`, and
-  /// those beyond the bound are left out (apiserver filters.WithWarningRecorder).
+  /// If the warnings of a response exceed this many characters, each is truncated to
+  /// `truncatedLength` and those beyond the limit are dropped (apiserver
+  /// filters.WithWarningRecorder).
   private static let scalarsMax = 4096
   private static let truncatedLength = 256
 

@@ -8,7 +8,7 @@ struct MetricsItem {
   let json: JSONObject
   let cells: [String]
 
-  /// Nil for a pod of which its node tells nothing.
+  /// Fails for a pod whose node reports no usage for it.
   init?(_ subject: StoredObject, on node: NodeUsage, now: WallTime) {
     let pod = subject.pod == nil ? nil : node.pods[subject.meta.uid]
     if subject.pod != nil, pod == nil { return nil }
@@ -27,7 +27,7 @@ struct MetricsItem {
   }
 }
 
-/// Gives metrics the form that a client has asked for.
+/// Formats metrics in the representation that the client requested.
 struct MetricsDocument {
   let kind: Kind
   let representation: Representation

@@ -4,8 +4,8 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Serves `metrics.k8s.io`, for which Kubernetes needs a metrics-server: how much nodes and pods
-/// use. Nothing is stored; the agents that a request concerns are asked when it comes.
+/// Serves `metrics.k8s.io`, the resource usage of nodes and pods, for which Kubernetes needs
+/// metrics-server. Nothing is stored: each request queries the relevant node agents.
 enum ResourceMetrics {
   static func verdict(
     _ exchange: Exchange, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
@@ -25,7 +25,7 @@ enum ResourceMetrics {
       return .callShell(.usage(agents(of: subjects, in: serving.view)))
     }
     let items = subjects.compactMap { subject in
-      // A node is believed about its own pods only.
+      // A node is trusted only for its own pods.
       usage[node(of: subject)].flatMap { MetricsItem(subject, on: $0, now: serving.now) }
     }
     if !isList, items.isEmpty { throw metricsNotFound(kind, requested) }
@@ -34,7 +34,7 @@ enum ResourceMetrics {
     return .respond(representation.response(.ok, json: Bytes(json.text())))
   }
 
-  /// Returns the pods or the nodes that are asked about.
+  /// Returns the requested pods or nodes.
   private static func subjects(
     _ kind: Kind, _ requested: RequestInfo.ResourceRequest, _ target: APIRequestTarget,
     in view: ClusterView
@@ -66,7 +66,8 @@ enum ResourceMetrics {
     }
   }
 
-  /// metrics-server names the resource by its kind here, and a pod with its namespace.
+  /// Returns a NotFound error like metrics-server's, which names the resource by its kind and a pod
+  /// with its namespace.
   private static func metricsNotFound(_ kind: Kind, _ requested: RequestInfo.ResourceRequest)
     -> APIStatus
   {

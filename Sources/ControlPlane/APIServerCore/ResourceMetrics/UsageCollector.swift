@@ -1,27 +1,28 @@
 public import Base
 public import Objects
 
-/// Decides which agents are asked for their usage, and when a request has waited long enough.
+/// Collects resource usage from node agents: decides which agents to query and how long a request
+/// waits.
 ///
-///     wanted --> queue --> fetch (32 at once) --> fetched --> answer
+///     requested --> queue --> fetch (32 at a time) --> fetched --> respond
 ///
-/// Requests share what is under way and what has just come. Fetches outlast the patience of
-/// requests, so that a slow agent's answer still serves the next one. Nobody waits for an agent
-/// that is known to be silent.
+/// Requests share in-flight fetches and recent results. A fetch continues after its request times
+/// out, so that a slow response still serves the next request. No request waits for an agent that
+/// is known to be unresponsive.
 public struct UsageCollector: Core, Sendable {
   public enum Event: CoreEvent, Sendable {
-    /// Answered exactly once.
+    /// Gets exactly one `respond` effect.
     case requested(RequestID, [AgentRequest])
     case fetched(node: String, Outcome)
     case tick
   }
 
   public enum Effect: Hashable, Sendable {
-    /// Answered exactly once, by `fetched`.
+    /// Gets exactly one `fetched` event.
     case fetch(AgentRequest)
-    /// The usage by node, without the nodes that told none.
+    /// The usage by node, without the nodes that reported none.
     case respond(RequestID, [String: NodeUsage])
-    /// Nobody has asked about the node for a while.
+    /// Closes the connection to a node that has not been queried recently.
     case disconnect(node: String)
     case wake(at: Instant)
   }
@@ -35,7 +36,7 @@ public struct UsageCollector: Core, Sendable {
   private struct Waiter {
     let id: RequestID
     let arrived: Instant
-    /// When one of its agents last answered.
+    /// When one of its agents last responded.
     var lastProgress: Instant
     var awaited: Set<String> = []
     var usage: [String: NodeUsage] = [:]
@@ -44,19 +45,19 @@ public struct UsageCollector: Core, Sendable {
   }
 
   private static let fetchesMax = 32
-  /// A request is answered with as much as has come once nothing more has come for this long.
+  /// A request gets its partial results after this long without progress.
   private static let idleTimeout = Duration.seconds(2)
   private static let waitMax = Duration.seconds(5)
-  /// An outcome answers further requests for this long.
+  /// How long a result is reused for further requests.
   private static let freshness = Duration.seconds(1)
-  /// An outcome is kept at least this long, and at most twice as long.
+  /// A result is retained for at least this long, and at most twice as long.
   private static let retention = Duration.seconds(30)
 
   private var outcomes: [String: (outcome: Outcome, at: Instant)] = [:]
   private var queue = Deque<AgentRequest>()
   /// The nodes that are in the queue or being fetched.
   private var pending: Set<String> = []
-  /// When each fetch that is under way began.
+  /// The start time of each in-flight fetch.
   private var fetches: [String: Instant] = [:]
   private var waiters: [Waiter] = []
   private var sweepDue: Instant?
@@ -88,7 +89,7 @@ public struct UsageCollector: Core, Sendable {
     var unresponsive: [(agent: AgentRequest, asked: Instant)] = []
     for agent in agents {
       let known = outcomes[agent.node]
-      // A node that does not answer in time is better told by its last answer than not at all.
+      // If the node does not respond in time, its previous result is better than none.
       if case .measured(let usage)? = known?.outcome { waiter.usage[agent.node] = usage }
       if let known, now - known.at < Self.freshness { continue }
       if let started = fetches[agent.node], now - started >= Self.idleTimeout { continue }
@@ -99,7 +100,8 @@ public struct UsageCollector: Core, Sendable {
         enqueue(agent)
       }
     }
-    // Silent agents hold a place for long, so they take turns on half of the places.
+    // Unresponsive agents hold a fetch slot for a long time, so they share half of the slots, least
+    // recently tried first.
     unresponsive.sort { $0.asked < $1.asked }
     let slotsInUse = pending.count { outcomes[$0]?.outcome == .timedOut }
     for (agent, _) in unresponsive.prefix(max(0, Self.fetchesMax / 2 - slotsInUse)) {

@@ -3,9 +3,9 @@ import JSON
 import Objects
 import Registry
 
-/// Whether somebody may do something (authorization/v1 SubjectAccessReview and its kin).
+/// Handles SubjectAccessReview and its variants (authorization/v1).
 enum AccessReviewHandler {
-  /// `user`: who asks about himself; nil where the spec says whom it is about.
+  /// `user` is the requester for a self review, or nil if the spec names the subject.
   static func verdict(
     _ object: inout JSONObject, _ review: Review, of user: UserInfo?, _ exchange: Exchange,
     _ serving: ServerContext
@@ -27,7 +27,7 @@ enum AccessReviewHandler {
     return try Reviews.respond(object, exchange)
   }
 
-  /// Empty where there is nothing to tell; nil where it is not allowed.
+  /// Returns why the action is allowed, which may be empty, or nil if it is not allowed.
   private static func reason(
     _ user: UserInfo, may attributes: AccessAttributes, _ serving: ServerContext
   ) -> String? {
@@ -122,7 +122,8 @@ enum AccessReviewHandler {
   }
 }
 
-/// Everything that one may do in a namespace (authorization/v1 SelfSubjectRulesReview).
+/// Lists the actions that a user may perform in a namespace (authorization/v1
+/// SelfSubjectRulesReview).
 enum RulesReview {
   static func verdict(
     _ object: inout JSONObject, of user: UserInfo, _ exchange: Exchange, _ serving: ServerContext
@@ -141,7 +142,7 @@ enum RulesReview {
       }
       if !rule.paths.isEmpty { paths.append(PolicyRule(verbs: rule.verbs, paths: rule.paths).json) }
     }
-    // What a node may do depends on its pods: no list of rules says it.
+    // A node's permissions depend on its pods, so no list of rules describes them.
     let isNode = user.node != nil
     var status = JSONObject([
       .init(name: "resourceRules", value: .array(resources)),
@@ -156,7 +157,7 @@ enum RulesReview {
   }
 }
 
-/// Whether a token is good, and whose it is (authentication/v1 TokenReview).
+/// Validates a token and returns its user (authentication/v1 TokenReview).
 enum TokenReview {
   static func verdict(
     _ object: inout JSONObject, _ exchange: Exchange, _ serving: ServerContext

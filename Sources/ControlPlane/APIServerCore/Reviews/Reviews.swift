@@ -4,19 +4,20 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Objects that are asked and never kept: who one is, what one may do, a token.
+/// Handles the request-only objects that are never stored: identity reviews, access reviews and
+/// tokens.
 ///
-/// POST gives the object back with its status. Nothing is denied from a view that is older than the
-/// request.
+/// A POST returns the object with its status. A denial is never based on a view that is older than
+/// the request.
 enum Reviews {
-  /// Nil for a path that is about something else.
+  /// Returns nil for any other path.
   static func verdict(
     _ exchange: inout Exchange, _ serving: ServerContext, _ context: inout PlanContext
   ) throws(APIStatus) -> HandlerAction? {
     guard let requested = exchange.info.resource, let review = Review(requested) else { return nil }
     guard exchange.info.verb == .create else { throw .methodNotAllowed }
     guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
-    // Before anything is looked at: nobody is asked for an answer that the client does not take.
+    // This comes first, so that no work is done for a response that the client cannot accept.
     exchange.representation = try Representation(exchange, of: .document)
     let options = try WriteOptions(exchange)
     let reader = RequestBody(kind: review.kind, validation: options.fieldValidation)
@@ -37,8 +38,8 @@ enum Reviews {
     }
   }
 
-  /// As created, in the form that the client accepts: what is answered has a place in no
-  /// collection.
+  /// Returns the object with status 201, in the format that the client accepts and without a
+  /// resourceVersion.
   static func respond(_ object: JSONObject, _ exchange: Exchange) throws(APIStatus) -> HandlerAction
   {
     guard let representation = exchange.representation else {
@@ -61,7 +62,7 @@ enum Reviews {
   }
 }
 
-/// What can be asked.
+/// The type of a review request.
 enum Review: Hashable, Sendable {
   case access
   case localAccess
@@ -73,7 +74,7 @@ enum Review: Hashable, Sendable {
   case tokenRequest
 
   init?(_ requested: RequestInfo.ResourceRequest) {
-    // Every request comes by: most are seen not to be one here.
+    // Every request passes through here, so this cheap test excludes most of them.
     guard requested.subresource == "token" || requested.group.hasSuffix("tion.k8s.io") else {
       return nil
     }
@@ -94,7 +95,7 @@ enum Review: Hashable, Sendable {
     guard requested.name.isEmpty, requested.namespace.isEmpty != isNamespaced else { return nil }
   }
 
-  /// As bodies name it.
+  /// The kind in request bodies.
   var kind: Kind {
     switch self {
     case .access: Self.authorization("SubjectAccessReview")
@@ -123,7 +124,7 @@ enum Review: Hashable, Sendable {
 }
 
 extension UserInfo {
-  /// authentication/v1 UserInfo; what is empty is left out.
+  /// The user as authentication/v1 UserInfo, without empty fields.
   var json: JSONValue {
     var object = JSONObject()
     if !name.isEmpty { object["username"] = .string(name) }

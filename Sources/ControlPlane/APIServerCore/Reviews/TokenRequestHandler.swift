@@ -4,8 +4,8 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// A token for a service account (authentication/v1 TokenRequest, `serviceaccounts/token`): asked
-/// twice, before and after the shell has signed it.
+/// Issues a service account token (authentication/v1 TokenRequest, `serviceaccounts/token`). The
+/// handler runs twice: before and after the shell signs the token.
 enum TokenRequestHandler {
   private static let secondsDefault: Int64 = 3600
   private static let secondsMin: Int64 = 600
@@ -23,7 +23,7 @@ enum TokenRequestHandler {
     {
       return try respond(&object, claims, shellResponse, requested, exchange)
     }
-    // What a token names must be what is there now.
+    // A token must refer to objects that currently exist.
     guard exchange.isFresh else { return .refresh }
     let key = ObjectKey(.serviceAccount, namespace: requested.namespace, name: requested.name)
     guard let account = serving.view[key] else {
@@ -57,7 +57,7 @@ enum TokenRequestHandler {
     return .callShell(.sign(claims: claims.bytes))
   }
 
-  /// With the defaults (apis/authentication defaults).
+  /// Returns the spec with defaults applied (apis/authentication defaults).
   static func defaultedSpec(_ object: JSONObject, _ settings: APISettings) -> JSONObject {
     var spec = object["spec"]?.object ?? JSONObject()
     if (spec["audiences"]?.array ?? []).isEmpty {
@@ -99,7 +99,7 @@ enum TokenRequestHandler {
     }
   }
 
-  // MARK: - The object that it ends with
+  // MARK: - The bound object
 
   private static func bind(
     _ claims: inout ServiceAccountClaims, to reference: JSONObject, _ view: ClusterView
@@ -158,7 +158,7 @@ enum TokenRequestHandler {
     return ServiceAccountClaims.Reference(node)
   }
 
-  // MARK: - Answering
+  // MARK: - Responses
 
   private static func respond(
     _ object: inout JSONObject, _ claims: Bytes, _ shellResponse: ShellResponse,

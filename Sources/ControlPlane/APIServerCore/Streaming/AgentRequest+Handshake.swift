@@ -2,13 +2,13 @@ import Base
 import HTTP
 
 extension AgentRequest {
-  /// Only these reach the agent: a client's credentials are not for nodes.
+  /// Only these headers are forwarded, so that the client's credentials never reach a node.
   private static let handshakeFields: [Bytes] = [
     "upgrade", "sec-websocket-key", "sec-websocket-version", "sec-websocket-protocol",
     "x-stream-protocol-version",
   ]
 
-  /// Adds the client's wish to switch protocols, if it has one.
+  /// Adds the client's protocol upgrade headers, if it sent any.
   func withHandshake(of request: APIRequest) -> AgentRequest {
     guard !request.fields.upgrades.isEmpty else { return self }
     var forwarded = self

@@ -1,9 +1,9 @@
 public import Base
 public import HTTP
 
-/// Passes a log on from an agent, and makes a Status of what the agent refuses.
+/// Relays a log from a node agent, and converts the agent's errors to a Status.
 public struct AgentResponse: RelayedResponse {
-  /// No more of a refusal's words are kept.
+  /// The maximum size of an error body that is retained.
   private static let errorBodyBytesMax = 50_000
 
   private let request: AgentRequest
@@ -35,7 +35,7 @@ public struct AgentResponse: RelayedResponse {
     return [.complete(Self.status(errorStatus, Bytes(errorBody).text).response)]
   }
 
-  /// The words are those of kube-apiserver's transport: `Get "https://...": dial tcp ...`.
+  /// Formats the error like kube-apiserver's transport: `Get "https://...": dial tcp ...`.
   public func failure(_ reason: String) -> APIResponse {
     let method = request.method.prefix(1) + request.method.dropFirst().lowercased()
     let host = request.address.contains(":") ? "[\(request.address)]" : request.address

@@ -2,18 +2,18 @@ import Base
 import JSON
 import Objects
 
-/// Why a container has no log, by its pod's status, in the kubelet's words
+/// Explains from the pod's status why a container has no log, with the kubelet's messages
 /// (validateContainerLogStatus).
 ///
-/// A node would say the same. But it may not have heard of the pod yet, or refuse to run it, and
-/// then has no word for what people ask: why nothing has begun.
+/// A node would return the same message. But it may not know the pod yet or may have rejected it,
+/// and then cannot explain why the container has not started.
 struct MissingLog {
   let pod: StoredObject
   let container: String
-  /// Of the attempt before the present one.
+  /// Whether the log of the previous container instance is requested.
   let previous: Bool
 
-  /// Nil where there is a log, or where only the node can tell.
+  /// Nil if a log exists, or if only the node can determine that.
   var reason: String? {
     let subject = "container \(GoText.quoted(container)) in pod \(GoText.quoted(pod.meta.name))"
     let status = status
@@ -24,7 +24,7 @@ struct MissingLog {
     }
     if state?["running"] != nil || last != nil { return nil }
     if let end = state?["terminated"] {
-      // One that never began has no time at which it did.
+      // A container that never started has no start time.
       let hasRun = end["startedAt"]?.string != nil || end["containerID"]?.string != nil
       return hasRun ? nil : "\(subject) is terminated"
     }
@@ -56,7 +56,8 @@ struct MissingLog {
     ["Succeeded", "Failed"].contains(pod.json["status"]?["phase"]?.string)
   }
 
-  /// Of a container that its node has said nothing of (kubelet convertToAPIContainerStatuses).
+  /// The waiting reason of a container without a reported status (kubelet
+  /// convertToAPIContainerStatuses).
   private var initialReason: String {
     (pod.json["spec"]?["initContainers"]?.array ?? []).isEmpty
       ? "ContainerCreating" : "PodInitializing"

@@ -3,8 +3,8 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// The subresources by which a client connects to a pod. An API server decides who may and which
-/// agent it is; the agent speaks the protocols.
+/// The subresources through which a client connects to a pod. The API server authorizes the request
+/// and finds the node agent, which implements the protocols.
 enum PodConnection: String {
   case exec, attach, portforward
 
@@ -31,7 +31,7 @@ enum PodConnection: String {
     }
     let request = exchange.request
     guard request.method == "GET" || request.method == "POST" else { throw .methodNotAllowed }
-    // A session lasts long: it begins on no right that has just been taken away.
+    // A session is long-lived, so it must not start on a permission that was just revoked.
     guard exchange.isFresh else { return .refresh }
     try Self.authorize(exchange, serving)
     guard
@@ -51,7 +51,8 @@ enum PodConnection: String {
       .withHandshake(of: request))
   }
 
-  /// A WebSocket begins with GET, and a right to read must not be enough to run commands.
+  /// Requires the `create` verb. A WebSocket starts with GET, and read permission must not allow
+  /// running commands.
   private static func authorize(_ exchange: Exchange, _ serving: ServerContext) throws(APIStatus) {
     guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
     guard !user.isMaster else { return }

@@ -2,9 +2,9 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Finds the container and the agent that a request for a log or for streams is meant for.
+/// Finds the container and the node agent for a log or streaming request.
 enum PodLocation {
-  /// Returns the container that a client means; it need not name the only one.
+  /// Returns the requested container. The name may be omitted if the pod has only one.
   static func container(
     _ requested: String, of pod: StoredObject
   ) throws(APIStatus) -> String {
@@ -31,7 +31,8 @@ enum PodLocation {
     (containers?.array ?? []).compactMap { $0["name"]?.string }
   }
 
-  /// Returns the address of a node agent. `feature` is the requested feature, for the error message.
+  /// Returns the address of a node agent. `feature` is the requested feature, for the error
+  /// message.
   static func agent(
     of node: String, for feature: String, in view: ClusterView
   ) throws(APIStatus) -> (address: String, port: Int) {

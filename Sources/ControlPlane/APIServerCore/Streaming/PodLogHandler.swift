@@ -3,8 +3,8 @@ import HTTP
 import Objects
 import ReconcilerKit
 
-/// `GET .../pods/<pod>/log`: who has the log, and what of it is asked for (registry/core/pod
-/// LogLocation).
+/// Handles `GET .../pods/<pod>/log`: parses the options and forwards the request to the pod's node
+/// (registry/core/pod LogLocation).
 enum PodLogHandler {
   static func verdict(
     _ exchange: Exchange, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
@@ -17,13 +17,13 @@ enum PodLogHandler {
     }
     let container = try PodLocation.container(options.container, of: pod)
     guard let node = pod.pod?.node, !node.isEmpty else {
-      // Nothing runs before a node has the pod: there is no log yet.
+      // A pod that is not scheduled has no log yet.
       guard exchange.isFresh else { return .refresh }
       return .respond(APIResponse(.noContent))
     }
     let missing = MissingLog(pod: pod, container: container, previous: options.isPrevious)
     if let reason = missing.reason {
-      // What somebody has seen begin is not said to wait.
+      // A stale view must not report a container as waiting after the client has seen it start.
       guard exchange.isFresh else { return .refresh }
       throw .badRequest(reason)
     }
@@ -38,12 +38,12 @@ enum PodLogHandler {
 }
 
 extension PodLogHandler {
-  /// What the query asks for (core/v1 PodLogOptions).
+  /// The query parameters (core/v1 PodLogOptions).
   struct Options {
     private(set) var container = ""
-    /// Of the attempt before the present one.
+    /// Whether the log of the previous container instance is requested.
     private(set) var isPrevious = false
-    /// For the agent, from the question mark on; empty for none.
+    /// The query for the node agent, including the question mark, or empty.
     private(set) var query = ""
 
     init(_ target: APIRequestTarget, pod: String) throws(APIStatus) {

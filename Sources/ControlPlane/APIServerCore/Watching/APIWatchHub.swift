@@ -3,19 +3,19 @@ import HTTP
 import Objects
 import Schemas
 
-/// Every open watch, and how far each has been told.
+/// All open watches of an API server, and the progress of each.
 ///
-///     objects --all told--> lagging --at the window's end--> live --congested--> lagging
+///     objects --all sent--> lagging --at the window's end--> live --congested--> lagging
 ///                              +--out of the window--> ended with 410
 ///
-/// A live watch has been told every change in the window; a watch that lags keeps only its place in
-/// it, and is told the rest in slices, so that none holds up the others.
+/// A live watch has been sent every change in the window. A lagging watch keeps only its position
+/// in the window, and catches up in slices, so that it does not delay the others.
 struct APIWatchHub: Sendable {
-  /// Of one watch that lags, in one turn.
+  /// The maximum bytes for one lagging watch in one loop iteration.
   private static let sliceBytesMax = 64 << 10
-  /// Changes that are looked at for one watch in one turn.
+  /// The maximum number of changes to scan for one watch in one loop iteration.
   private static let sliceChangesMax = 4096
-  /// So many initial objects are told without waiting for a slice of the server's time.
+  /// Up to this many initial objects are sent without waiting for a time slice.
   private static let fewObjectsMax = 16
   static let bookmarkPeriod = Duration.seconds(60)
   /// A watch that lags has this long to catch up when its kind's definition changes.
@@ -27,27 +27,27 @@ struct APIWatchHub: Sendable {
     let style: Int
     var deadline: Instant
     var phase: Phase
-    /// What happened up to it is not told: it is known, or has been told.
+    /// Changes up to this revision are not sent, because the client already has them.
     var after: Int64
     var isCongested = false
-    /// A table's columns have been told.
+    /// Whether a table's column definitions have been sent.
     var hasSentColumns = false
     var bookmarkDue: Instant?
-    /// It is set where a webhook converts the kind's objects.
+    /// Non-nil if a webhook converts the kind's objects.
     var conversions: WatchConversions?
 
     var nextDue: Instant { min(deadline, bookmarkDue ?? deadline) }
 
     enum Phase: Sendable {
-      /// What is left of what there was at first, and the number of the first change since.
+      /// The remaining initial objects, and the number of the first change after them.
       case objects(ArraySlice<StoredObject>, marksEnd: Bool, then: Int)
-      /// The number of the next change to look at.
+      /// The number of the next change to scan.
       case lagging(Int)
       case live
     }
   }
 
-  /// When a watch has something to do; an older entry of the same watch means nothing.
+  /// The next timer of a watch. Older entries for the same watch are ignored.
   private struct Timer: Comparable, Sendable {
     let at: Instant
     let id: RequestID
@@ -62,24 +62,24 @@ struct APIWatchHub: Sendable {
   private var index = WatcherIndex()
   private var frames = WatchFrames()
   private var timers = Heap<Timer>()
-  /// Those that are neither live nor congested, in the order in which they came to be so.
+  /// The slots of the watches that are neither live nor congested, oldest first.
   private var pending: [Int] = []
-  /// These watches have many initial objects left, and wait for a slice as lists do.
+  /// The watches that have many initial objects left, and wait for time slices like lists.
   private var listing: Set<RequestID> = []
-  /// `TimeSharing` has not yet heard of these listing watches. The hub's owner takes them away.
+  /// The listing watches that are not yet queued in `TimeSharing`. The owner drains them.
   var newlyListing = Deque<RequestID>()
-  /// The number behind the last change that live watches have been told.
+  /// The number after the last change that was sent to live watches.
   private var nextLiveChange = 0
 
   var count: Int { slots.count }
   func contains(_ id: RequestID) -> Bool { slots[id] != nil }
   var nextDue: Instant? { timers.first?.at }
-  /// Some watch can be told more at once.
+  /// Whether any watch has more to send immediately.
   var isDue: Bool { !pending.isEmpty }
 
   // MARK: - Opening and closing
 
-  /// False for a watch that goes on from a revision that the window does not reach back to.
+  /// Returns false if the watch resumes from a revision before the window.
   func canStart(_ plan: WatchPlan, in cache: WatchCache) -> Bool {
     guard case .after(let revision) = plan.start else { return true }
     return cache.window.resumePoint(after: revision, of: plan.scope.kind) != nil
@@ -145,14 +145,14 @@ struct APIWatchHub: Sendable {
     effects.append(.body(id, Bytes(), isLast: true))
   }
 
-  /// Every watch ends: clients begin anew, here or elsewhere, from where they are.
+  /// Ends all watches. Clients resume from their last revision, here or on another server.
   mutating func stop() -> [APICore.Effect] {
     var effects: [APICore.Effect] = []
     for id in slots.keys.sorted() { end(id, &effects) }
     return effects
   }
 
-  // MARK: - Flow
+  // MARK: - Backpressure
 
   mutating func congested(_ id: RequestID) {
     guard let slot = slots[id] else { return }
@@ -169,12 +169,12 @@ struct APIWatchHub: Sendable {
 
   // MARK: - Changes
 
-  /// The cache has moved.
+  /// Sends the changes of a cache update to the watches.
   mutating func apply(
     _ update: WatchCache.Update, in cache: WatchCache, now: Moment
   ) -> [APICore.Effect] {
     defer { nextLiveChange = cache.window.end }
-    // What happened between is not known: clients ask from where they are, and are told 410.
+    // The intermediate changes are unknown. Clients resume from their last revision and get a 410.
     if update.isRelist { return stop() }
     var effects: [APICore.Effect] = []
     if cache.window.first > nextLiveChange { markAllLagging() }
@@ -194,8 +194,8 @@ struct APIWatchHub: Sendable {
     return effects
   }
 
-  /// Ends the watches of a custom kind whose definition has changed or gone. Their clients go on
-  /// from where they are, with the new definition.
+  /// Ends the watches of a custom kind whose CRD has changed or been deleted. Their clients resume
+  /// with the new definition.
   private mutating func endOutdated(by change: ObjectChange, _ now: Moment) {
     guard let old = change.old, let key = old.objectKey, key.kind == .customResourceDefinition,
       old.meta.generation != change.new?.meta.generation, change.new?.meta.isBeingDeleted != true
@@ -204,7 +204,7 @@ struct APIWatchHub: Sendable {
       guard let watcher = watchers[slot],
         watcher.plan.scope.kind.custom?.definition.object.key == old.key
       else { continue }
-      // One that lags is still to be told of the last deletions.
+      // A lagging watch must still receive the final deletions.
       let isLive = if case .live = watcher.phase { true } else { false }
       let end = min(watcher.deadline, now.instant + (isLive ? .zero : Self.drainTimeout))
       watchers[slot]?.deadline = end
@@ -212,7 +212,7 @@ struct APIWatchHub: Sendable {
     }
   }
 
-  /// One delivery held more than the window does.
+  /// Marks all live watches as lagging, after a delivery that was larger than the window.
   private mutating func markAllLagging() {
     for slot in slots.values.sorted() {
       guard case .live? = watchers[slot]?.phase else { continue }
@@ -221,7 +221,8 @@ struct APIWatchHub: Sendable {
     }
   }
 
-  /// Says what the change is to this watch: objects come and go as the selector selects them.
+  /// Sends a change to one watch. An object that starts or stops matching the selector is reported
+  /// as added or deleted.
   private mutating func sendChange(
     _ slot: Int, _ number: Int, _ change: PastChange, _ now: Moment,
     _ effects: inout [APICore.Effect]
@@ -247,7 +248,7 @@ struct APIWatchHub: Sendable {
     effects.append(.body(watcher.id, frame, isLast: false))
   }
 
-  /// Only a table's first frame has them.
+  /// Returns true only for the first frame of a table watch, and records that.
   private mutating func needsColumns(_ slot: Int) -> Bool {
     guard let watcher = watchers[slot], !watcher.hasSentColumns else { return false }
     switch watcher.plan.representation.form {
@@ -260,7 +261,7 @@ struct APIWatchHub: Sendable {
 
   // MARK: - Time
 
-  /// Tells each watch that lags a slice more, sends bookmarks, ends what is over.
+  /// Sends one slice to each lagging watch, sends bookmarks, and ends expired watches.
   mutating func tick(_ now: Moment, in cache: WatchCache) -> [APICore.Effect] {
     var effects: [APICore.Effect] = []
     let slotsToServe = pending
@@ -281,7 +282,8 @@ struct APIWatchHub: Sendable {
     return effects
   }
 
-  /// Tells a watch of `newlyListing` a slice of its objects. Returns nil if it cannot take one.
+  /// Sends one slice of initial objects to a watch from `newlyListing`. Returns nil if it is closed
+  /// or congested.
   mutating func slice(
     of id: RequestID, _ now: Moment, in cache: WatchCache
   ) -> [APICore.Effect]? {
@@ -311,7 +313,7 @@ struct APIWatchHub: Sendable {
     timers.insert(Timer(at: next, id: due.id, slot: due.slot))
   }
 
-  /// One slice for a watch that is not live.
+  /// Sends one slice to a watch that is not live.
   private mutating func sendSlice(
     _ slot: Int, _ cache: WatchCache, _ now: Moment, _ effects: inout [APICore.Effect]
   ) {
@@ -355,7 +357,7 @@ struct APIWatchHub: Sendable {
     }
   }
 
-  /// False while there is more to tell.
+  /// Returns false while there is more to send.
   private mutating func catchUp(
     _ slot: Int, _ numbers: Range<Int>, _ cache: WatchCache, _ now: Moment,
     _ effects: inout [APICore.Effect]
@@ -389,8 +391,8 @@ struct APIWatchHub: Sendable {
 
   // MARK: - Conversion webhooks
 
-  /// Returns how many of a watch's next objects or changes can be told now. It returns nil where a
-  /// webhook is to convert some first; `handleConversionResponse` then lets the watch go on.
+  /// Returns how many of a watch's next objects or changes can be sent now. Returns nil if a
+  /// webhook must convert some first; `handleConversionResponse` then resumes the watch.
   private mutating func prepare(
     _ slot: Int, _ cache: WatchCache, _ now: Moment, _ effects: inout [APICore.Effect]
   ) -> Int? {
@@ -417,7 +419,7 @@ struct APIWatchHub: Sendable {
     return nil
   }
 
-  /// Takes a webhook's answer for a watch. One that fails ends the watch with its error.
+  /// Handles a conversion webhook's response. A failure ends the watch with that error.
   mutating func handleConversionResponse(_ id: RequestID, _ shellResponse: ShellResponse)
     -> [APICore.Effect]
   {

@@ -1,7 +1,7 @@
 import Base
 
-/// Answers whose clients do not take what is sent, and when each is given up: what is kept for them
-/// must not be kept for ever.
+/// Tracks the responses whose clients have stopped reading, with a deadline for each, so that their
+/// data is not held forever.
 struct StalledResponses: Sendable {
   private struct Deadline: Sendable {
     let at: Instant
@@ -9,21 +9,21 @@ struct StalledResponses: Sendable {
   }
 
   private var deadlines: [RequestID: Instant] = [:]
-  /// In the order in which they stalled; those that went on meanwhile are among them.
+  /// The deadlines in order, including those of responses that have since resumed.
   private var queue = Deque<Deadline>()
 
   var nextDue: Instant? { queue.first?.at }
 
-  /// `until` is not before that of any earlier call.
+  /// `until` must not be earlier than in any previous call.
   mutating func begin(_ id: RequestID, until: Instant) {
     deadlines[id] = until
     queue.append(Deadline(at: until, id: id))
   }
 
-  /// It goes on, or has ended.
+  /// Stops tracking a response that has resumed or ended.
   mutating func end(_ id: RequestID) { deadlines[id] = nil }
 
-  /// Takes those out that have stalled for too long.
+  /// Removes and returns the responses that have stalled for too long.
   mutating func removeExpired(_ now: Instant) -> [RequestID] {
     var found: [RequestID] = []
     guard !queue.isEmpty else { return found }

@@ -5,7 +5,7 @@ import Objects
 import Protobuf
 import Schemas
 
-/// What a watch says of an object.
+/// The type of a watch event.
 enum WatchEventType: UInt8, Hashable, Sendable {
   case added
   case modified
@@ -20,11 +20,11 @@ enum WatchEventType: UInt8, Hashable, Sendable {
   }
 }
 
-/// How a watch's frames are written: the same for all watches that ask alike.
+/// The encoding of a watch's frames. Watches with the same format and kind share a style.
 struct WatchStyle: Hashable, Sendable {
   let representation: Representation
   let kind: Kind
-  /// Kinds are equal over versions.
+  /// Kinds of different versions compare equal, so the version is stored separately.
   private let version: String
   /// A custom kind's columns and defaults change with the revision of its definition.
   private let definition: Int64?
@@ -45,7 +45,7 @@ struct WatchStyle: Hashable, Sendable {
     return ["content-type": type, "cache-control": "no-cache, private"]
   }
 
-  /// `columns`: the first frame of a table's watch tells them.
+  /// Encodes an event. `columns` is true for the first frame of a table watch.
   func frame(
     _ type: WatchEventType, _ state: ObjectState, columns: Bool, now: WallTime
   ) -> Bytes {
@@ -73,8 +73,8 @@ struct WatchStyle: Hashable, Sendable {
     }
   }
 
-  /// Everything up to the revision has been told. `marksInitialEnd`: so has everything that there
-  /// was at first.
+  /// Encodes a bookmark: all events up to `revision` have been sent. `marksInitialEnd` also marks
+  /// the end of the initial events.
   func bookmark(at revision: Int64, marksInitialEnd: Bool, columns: Bool) -> Bytes {
     var metadata = JSONObject()
     metadata["resourceVersion"] = .string(String(revision))
@@ -136,7 +136,7 @@ struct WatchStyle: Hashable, Sendable {
     buffer.write("{\"type\":\"\(type)\",\"object\":")
   }
 
-  /// A meta/v1 WatchEvent behind its length; the object is a RawExtension with an envelope.
+  /// Encodes a length-prefixed meta/v1 WatchEvent. The object is a RawExtension with an envelope.
   private static func frame(_ type: String, _ object: Bytes) -> Bytes {
     var raw = ByteBuffer()
     raw.write(bytes: object, field: 1)
@@ -150,8 +150,8 @@ struct WatchStyle: Hashable, Sendable {
   }
 }
 
-/// The frames of the last changes: each is written once for all watches that get it in the same
-/// way.
+/// Caches the frames of recent changes, so that each is encoded once for all watches with the same
+/// style.
 struct WatchFrames: Sendable {
   private struct Key: Hashable {
     let number: Int
@@ -163,14 +163,14 @@ struct WatchFrames: Sendable {
   private static let countMax = 4096
   private static let bytesMax = 1 << 20
 
-  /// Each is held with the number of watches that use it.
+  /// Each style with the number of watches that use it.
   private var styles: [Int: (style: WatchStyle, users: Int)] = [:]
   private var nextStyleID = 0
   private var styleIDs: [WatchStyle: Int] = [:]
   private var frames: [Key: Bytes] = [:]
   private var bytes = 0
 
-  /// Returns a style's number, which holds until `release`.
+  /// Returns an ID for the style, which is valid until `release`.
   mutating func styleID(of style: WatchStyle) -> Int {
     let styleID = styleIDs[style] ?? nextStyleID
     if styleID == nextStyleID { nextStyleID += 1 }
@@ -179,7 +179,7 @@ struct WatchFrames: Sendable {
     return styleID
   }
 
-  /// Forgets a style with its last watch, since it holds on to a custom kind's definition.
+  /// Removes a style when its last watch ends, because it retains a custom kind's definition.
   mutating func release(_ styleID: Int) {
     styles[styleID]?.users -= 1
     guard let (style, users) = styles[styleID], users == 0 else { return }
@@ -192,7 +192,8 @@ struct WatchFrames: Sendable {
     return style
   }
 
-  /// Returns the frame of the change with that number. `state` is the side of it that is told.
+  /// Returns the frame of the change with this number. `state` is the version of the object to
+  /// send.
   mutating func frame(
     _ type: WatchEventType, _ number: Int, _ state: @autoclosure () -> ObjectState, style: Int,
     columns: Bool, now: WallTime

@@ -1,19 +1,18 @@
 import Base
 import Objects
 
-/// What a watch delivers.
+/// The parameters of a watch.
 public struct WatchPlan: Sendable {
   let scope: ObjectScope
   let representation: Representation
   let start: Start
   let allowsBookmarks: Bool
-  /// After it the watch ends, and its client begins another one.
+  /// The watch ends after this time, and its client starts a new one.
   let lifetime: Duration
-  /// What the client is warned of.
   var warnings: [String] = []
 
   enum Start: Equatable, Sendable {
-    /// Everything there is, as if it came now; then a bookmark that says so, where it is wanted.
+    /// All existing objects as ADDED events, followed by a bookmark if `marksEnd` is true.
     case objects(marksEnd: Bool)
     /// The changes from now on.
     case now
@@ -23,10 +22,10 @@ public struct WatchPlan: Sendable {
 }
 
 extension ReadHandler {
-  /// Without `timeoutSeconds`: from half an hour to an hour, so that they do not all end at once
-  /// (kube-apiserver --min-request-timeout).
+  /// Without `timeoutSeconds`, a watch lasts 30 to 60 minutes, so that watches do not all end
+  /// together (kube-apiserver --min-request-timeout).
   private static let lifetimeSecondsMin: Int64 = 1800
-  /// Longer ones end here: a year.
+  /// The maximum lifetime: one year.
   private static let lifetimeSecondsMax: Int64 = 31_536_000
 
   static func watch(

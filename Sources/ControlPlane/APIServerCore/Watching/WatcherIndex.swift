@@ -1,9 +1,9 @@
 import Base
 import Objects
 
-/// Which watches a change of an object can concern: by kind, namespace and name.
+/// Finds the watches that a change may affect, by kind, namespace and name.
 struct WatcherIndex: Sendable {
-  /// In the order of their requests.
+  /// Watch slots, sorted by request ID.
   private struct Slots: Sendable {
     private(set) var items: [Item] = []
 
@@ -21,7 +21,7 @@ struct WatcherIndex: Sendable {
   }
 
   private struct Names: Hashable {
-    /// Empty for all.
+    /// An empty string matches all.
     var namespace = ""
     var name = ""
   }
@@ -39,7 +39,7 @@ struct WatcherIndex: Sendable {
     if kinds[scope.kind]?.isEmpty == true { kinds[scope.kind] = nil }
   }
 
-  /// In the same order every time.
+  /// Returns the slots of the watches that may match the key, in a deterministic order.
   func slots(of key: ObjectKey) -> [Int] {
     guard let kind = kinds[key.kind] else { return [] }
     var slots: [Int] = []

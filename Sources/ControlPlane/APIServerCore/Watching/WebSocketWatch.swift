@@ -11,7 +11,7 @@ public struct WebSocketWatch: Sendable {
     isProtobuf = fields["content-type"]?.hasPrefix("application/vnd.kubernetes.protobuf") == true
   }
 
-  /// Returns the events that are complete with the next part of the body.
+  /// Appends a part of the body, and returns the events that are now complete.
   public mutating func messages(_ part: Bytes) -> [WebSocketMessage] {
     rest = rest.isEmpty ? part : Bytes(joining: [rest, part])
     var messages: [WebSocketMessage] = []
@@ -22,7 +22,8 @@ public struct WebSocketWatch: Sendable {
     return messages
   }
 
-  /// A JSON event is a line. A protobuf event follows its length, which a message does not need.
+  /// The range of the next complete event. A JSON event is one line. A protobuf event has a length
+  /// prefix, which a WebSocket message omits.
   private var nextEvent: Range<Int>? {
     guard isProtobuf else {
       return (0..<rest.count).first { rest[$0] == UInt8(ascii: "\n") }.map { 0..<$0 + 1 }
@@ -48,7 +49,7 @@ extension HeaderFields {
     guard let encoded = fields.removeSubprotocol(prefix: Self.tokenPrefix),
       self["authorization"] == nil
     else { return fields }
-    // A value that is no token must fail to authenticate, and must not make the request anonymous.
+    // An invalid token must fail authentication rather than make the request anonymous.
     let token = Base64.decodeURL(encoded).flatMap { token in
       !token.isEmpty && token.array.allSatisfy { $0 > 0x20 && $0 < 0x7F } ? token.text : nil
     }

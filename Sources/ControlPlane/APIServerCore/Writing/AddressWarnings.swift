@@ -2,10 +2,10 @@ import JSON
 import ObjectRules
 import Objects
 
-/// Of addresses that are taken as they always were, and not written as they should be
-/// (api/service/warnings.go, api/pod/warnings.go, api/networkpolicy/warnings.go).
+/// Warnings about IP addresses and CIDRs that are accepted for compatibility but are not in
+/// canonical form (api/service/warnings.go, api/pod/warnings.go, api/networkpolicy/warnings.go).
 enum AddressWarnings {
-  /// `path`: where the spec stands in its object.
+  /// `path` is the field path of the spec in its object.
   static func pod(_ spec: JSONObject, at path: String) -> [String] {
     addressWarnings(spec["dnsConfig"]?["nameservers"], at: "\(path).dnsConfig.nameservers")
       + elements(spec["hostAliases"], at: "\(path).hostAliases").flatMap { alias, path in
@@ -23,7 +23,8 @@ enum AddressWarnings {
       + networks.flatMap { AddressSyntax.networkWarnings($0.string ?? "", at: $1) }
   }
 
-  /// Whoever may set the field can intercept traffic (CVE-2020-8554), so Kubernetes 1.36 warns.
+  /// Anyone who can set this field can intercept traffic (CVE-2020-8554), so Kubernetes 1.36 warns
+  /// about it.
   private static func externalAddresses(_ list: JSONValue?) -> [String] {
     guard list?.array?.isEmpty == false else { return [] }
     return addressWarnings(list, at: "spec.externalIPs")
@@ -51,7 +52,7 @@ enum AddressWarnings {
     elements(list, at: path).flatMap { AddressSyntax.warnings($0.string ?? "", at: $1) }
   }
 
-  /// Each with its place.
+  /// Returns each element with its field path.
   private static func elements(
     _ list: JSONValue?, at path: String
   ) -> [(JSONValue, String)] {

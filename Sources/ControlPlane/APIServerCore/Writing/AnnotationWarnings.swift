@@ -4,8 +4,8 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Warns of annotations for rollouts that will have no effect. Without a word, a user would rely on
-/// a revert or a canary that never comes.
+/// Warns about rollout annotations that have no effect. Otherwise a user would rely on a rollback
+/// or a canary that never happens.
 enum AnnotationWarnings {
   private static let names =
     RolloutAnnotation.allCases.map(\.rawValue)

@@ -7,7 +7,7 @@ enum BodyFormat: String, Hashable, Sendable {
   case yaml = "application/yaml"
   case protobuf = "application/vnd.kubernetes.protobuf"
 
-  /// In lower case and without parameters; nil where the client names none.
+  /// Returns the media type in lowercase and without parameters, or nil if the request has none.
   static func name(in fields: HeaderFields) -> String? {
     guard let text = fields["content-type"]?.utf8 else { return nil }
     let name = text.prefix { $0 != ";" }.lowercased()
@@ -16,7 +16,8 @@ enum BodyFormat: String, Hashable, Sendable {
     return String(trimmed[...last])
   }
 
-  /// Of an object's body. None means JSON; throws 415 for what is read nowhere.
+  /// Parses the Content-Type of an object body. The default is JSON. Throws 415 for an unsupported
+  /// type.
   init(of fields: HeaderFields) throws(APIStatus) {
     guard let name = Self.name(in: fields) else {
       self = .json

@@ -5,26 +5,26 @@ import Objects
 import ReconcilerKit
 import Schemas
 
-/// Where a deletion of many objects stands: each goes in a Txn of its own, so that no revision
-/// changes two objects of a collection.
+/// The progress of a collection deletion. Each object is deleted in its own Txn, so that no
+/// revision changes two objects of a collection.
 struct CollectionDeletion: Sendable {
-  /// As they were when the request came, in the order of their keys.
+  /// The objects as they were when the request arrived, in key order.
   var objects: [StoredObject]
-  /// The field selector has still to be held against the custom fields of these.
+  /// The objects whose custom fields have not yet been matched against the field selector.
   var unfiltered: ArraySlice<StoredObject> = []
-  /// A webhook is converting the first of them.
+  /// The in-flight webhook conversion of the first batch of `unfiltered`.
   var conversion: Conversion?
-  /// Everything before it has been dealt with.
+  /// The index of the next object to delete.
   var next = 0
-  /// Of the view that they were read from.
+  /// The revision of the view that the objects were read from.
   let revision: Int64
-  /// Admission has given these for the objects that are dealt with.
+  /// The admission warnings for the objects processed so far.
   var warnings: [String] = []
 }
 
-/// DELETE of a collection.
+/// Handles DELETE of a collection.
 extension WriteRequest {
-  /// An answer has no room for more.
+  /// The maximum number of warnings in one response.
   private static let warningsMax = 256
 
   mutating func deleteCollection(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction {
@@ -33,7 +33,7 @@ extension WriteRequest {
     var deletion: CollectionDeletion
     if let inProgress = exchange.deletion {
       deletion = inProgress
-      // An object that finalizers hold must not be shown to webhooks a second time.
+      // An object that remains because of finalizers must not be sent to webhooks again.
       if case .committed? = exchange.lastResult {
         (deletion.next, exchange.lastResult) = (inProgress.next + 1, nil)
       }
@@ -71,14 +71,16 @@ extension WriteRequest {
     return try ReadHandler.converting(states, to: custom, &exchange, serving, finish: respond)
   }
 
-  /// Nil for an object that is gone already, or has been made anew. Preconditions are of each one.
+  /// Returns nil for an object that has already been deleted or recreated. Preconditions apply to
+  /// each object.
   private mutating func transaction(
     deleting listed: StoredObject, _ request: DeleteRequest, among deletion: CollectionDeletion
   ) throws(APIStatus) -> ObjectTransaction? {
     guard let current = serving.view[listed.key], current.meta.uid == listed.meta.uid else {
       return nil
     }
-    // What this request has marked already has another version than it was to have.
+    // An object that this request has already marked for deletion has a new resourceVersion, so its
+    // preconditions are not checked again.
     if !current.meta.isBeingDeleted || listed.meta.isBeingDeleted {
       try check(request, current)
     }
@@ -99,8 +101,8 @@ extension WriteRequest {
     return CollectionDeletion(objects: [], unfiltered: found[...], revision: serving.revision)
   }
 
-  /// Keeps the objects whose custom fields are selected in the path's version. Returns a verdict
-  /// where a webhook has to be asked for that version, or has failed.
+  /// Filters the objects by their custom fields in the requested version. Returns a verdict if that
+  /// needs a webhook call or the call has failed.
   private func filterByCustomFields(
     _ deletion: inout CollectionDeletion, _ exchange: inout Exchange
   ) throws(APIStatus) -> HandlerAction? {
@@ -137,7 +139,7 @@ extension WriteRequest {
     return nil
   }
 
-  /// What was there, as a list.
+  /// Returns the deleted objects as a list.
   private static func list(_ states: [ObjectState], _ kind: Kind, at revision: Int64) -> JSONObject
   {
     JSONObject([

@@ -8,7 +8,7 @@ import ReconcilerKit
 struct DeleteRequest: Equatable, Sendable {
   var isDryRun = false
   var options = DeleteOptions()
-  /// Preconditions.
+  /// The preconditions.
   var uid: String?
   var resourceVersion: String?
 
@@ -22,7 +22,7 @@ struct DeleteRequest: Equatable, Sendable {
     }
   }
 
-  /// Of an object such as an Eviction's `deleteOptions`.
+  /// Parses a DeleteOptions object, such as an Eviction's `deleteOptions`.
   init(_ json: JSONObject) throws(APIStatus) {
     var errors: [FieldError] = []
     let dryRun = (json["dryRun"]?.array ?? []).compactMap(\.string)
@@ -52,8 +52,9 @@ struct DeleteRequest: Equatable, Sendable {
     guard errors.isEmpty else { throw WriteOptions.invalid("DeleteOptions", errors) }
   }
 
-  /// Returns the options for one object. Where neither they nor the object name a propagation, the
-  /// two kinds that are older than Kubernetes' garbage collector leave their pods behind.
+  /// Returns the options for one object. If neither the options nor the object specify a
+  /// propagation policy, Jobs and ReplicationControllers, which predate the garbage collector,
+  /// orphan their pods.
   func options(for object: StoredObject) -> DeleteOptions {
     let kind = object.objectKey?.kind
     var options = options
@@ -80,7 +81,7 @@ struct DeleteRequest: Equatable, Sendable {
     return try reader.decode(request).object
   }
 
-  /// As the body would say it.
+  /// Converts the query parameters to a DeleteOptions object.
   private static func queryOptions(in target: APIRequestTarget) throws(APIStatus) -> JSONObject {
     var object = JSONObject()
     let dryRun = target.values(of: "dryRun")

@@ -1,9 +1,9 @@
 import Base
 import JSON
 
-/// The words of Go's encoding/json, which users know from Kubernetes.
+/// The error messages of Go's encoding/json, which users know from Kubernetes.
 enum GoJSON {
-  /// Why a body is no JSON; what Go would take, and we do not, in our own words.
+  /// Returns Go's message for invalid JSON, or this parser's message if Go would accept the text.
   static func text(of error: JSONError, in body: Bytes) -> String {
     GoSyntaxError.text(of: body) ?? "\(error)"
   }

@@ -1,18 +1,18 @@
 import Base
 
-/// Why Go's encoding/json takes a text for no JSON, in its words (scanner.go): users search for
-/// them.
+/// Reproduces the syntax error messages of Go's encoding/json (scanner.go), because users search
+/// for them.
 struct GoSyntaxError {
   private let text: [UInt8]
   private var offset = 0
-  /// What is open: true for an object.
+  /// The stack of open containers: true for an object, false for an array.
   private var open: [Bool] = []
 
   private struct Failure: Error {
     let text: String
   }
 
-  /// Nil for what Go takes for JSON.
+  /// Returns nil if Go would accept the text.
   static func text(of body: Bytes) -> String? {
     var scanner = GoSyntaxError(text: body.array)
     do throws(Failure) {
@@ -51,7 +51,7 @@ struct GoSyntaxError {
     if offset < text.count { throw invalid(text[offset], "after top-level value") }
   }
 
-  /// Whether another value must follow: the first one of what was opened.
+  /// Scans a value. Returns true if it opened a container whose first value must follow.
   private mutating func value() throws(Failure) -> Bool {
     let byte = try next()
     switch byte {
@@ -178,7 +178,7 @@ struct GoSyntaxError {
     isDigit(byte) || (UInt8(ascii: "a")...UInt8(ascii: "f")).contains(byte | 0x20)
   }
 
-  /// The byte as Go quotes a character.
+  /// Returns an error that quotes the byte as Go does.
   private func invalid(_ byte: UInt8, _ context: String) -> Failure {
     let character: String
     switch byte {

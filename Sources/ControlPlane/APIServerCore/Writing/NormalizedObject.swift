@@ -4,16 +4,16 @@ import Objects
 import ReconcilerKit
 import Schemas
 
-/// An object as a typed decoder takes it: only fields that its type has, nulls gone as if nobody
-/// had written them, bytes and times in their one spelling.
+/// An object as a typed decoder would read it: unknown fields and nulls are removed, and bytes and
+/// times are normalized.
 struct NormalizedObject: Equatable, Sendable {
   private(set) var object: JSONObject
-  /// As strict decoding spells them: `spec.containers[0].zz`.
+  /// The paths in the format of strict decoding, such as `spec.containers[0].zz`.
   private(set) var unknownFields: [String] = []
 
   private static let problemsMax = 100
 
-  /// Throws the first value that a decoder cannot read.
+  /// Throws for the first value that cannot be decoded.
   init(_ object: JSONObject, _ type: TypeSchema) throws(SchemaProblem) {
     self.object = object
     let problems = SchemaCheck.problems(
@@ -34,17 +34,17 @@ struct NormalizedObject: Equatable, Sendable {
     self.object = type.decoded(self.object)
   }
 
-  /// Fits a custom object to its schema. Throws where its metadata cannot be read.
+  /// Prunes a custom object to its schema. Throws if its metadata cannot be decoded.
   init(_ object: JSONObject, _ custom: CustomVersion) throws(UndecodableMetadata) {
     (self.object, unknownFields) = try custom.version.schema.pruned(object)
   }
 
-  /// Names each unknown field of a custom object, as strict decoding does.
+  /// A strict decoding error for each unknown field of a custom object.
   var strictErrors: [String] {
     unknownFields.prefix(Self.problemsMax).map { "unknown field \(GoText.quoted($0))" }
   }
 
-  /// Throws 422 for a custom object that says it is of another kind.
+  /// Throws 422 if a custom object's kind or apiVersion does not match.
   func checkKind(is kind: Kind) throws(APIStatus) {
     let errors = [("kind", kind.name), ("apiVersion", kind.apiVersion)].compactMap {
       field, expected in

@@ -3,23 +3,23 @@ import ObjectRules
 import Objects
 import ReconcilerKit
 
-/// What a path shows of an object, and what a write through it changes: all else stays as it is.
+/// The part of an object that a request path reads and writes. The rest of the object is unchanged.
 enum ObjectAspect: String, Hashable, Sendable {
-  /// The object itself, but for its status.
+  /// The object itself, except for its status.
   case mainResource = ""
   case status
-  /// A Scale in the object's place: how many replicas are wanted.
+  /// The desired number of replicas, as a Scale object.
   case scale
   /// A namespace's own finalizers.
   case finalize
-  /// A pod's containers for debugging: they only become more.
+  /// A pod's ephemeral containers, which can only be added.
   case ephemeralContainers = "ephemeralcontainers"
   /// The resources of a pod's containers.
   case resize
-  /// Whether a certificate is to be signed.
+  /// The approval of a CertificateSigningRequest.
   case approval
 
-  /// The kind of bodies and answers.
+  /// Returns the kind of request and response bodies.
   func bodyKind(_ target: WriteTarget) -> Kind {
     switch self {
     case .scale: Scale.kind
@@ -27,7 +27,7 @@ enum ObjectAspect: String, Hashable, Sendable {
     }
   }
 
-  /// What a client sees, without a resourceVersion.
+  /// Returns the object as a client sees it, without a resourceVersion.
   func clientView(_ object: JSONObject, _ target: WriteTarget) -> JSONObject {
     switch self {
     case .scale: Scale.of(object, target.kind)
@@ -41,7 +41,8 @@ enum ObjectAspect: String, Hashable, Sendable {
     from current: StoredObject, to submitted: JSONObject, _ target: WriteTarget
   ) throws(APIStatus) -> Intent {
     let desired = self == .scale ? submitted : KindVersion.stored(submitted, of: target.kind)
-    // The registry checks only whole objects, and an apply or a conversion can yield any value.
+    // The registry validates only complete objects, and an apply or a conversion can yield any
+    // value.
     if self != .mainResource, self != .scale {
       try desired.checkTypes(of: target.kind, replacing: current.json)
     }

@@ -4,8 +4,8 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// How the object of a write is answered: decided before anything is written, so that nothing is
-/// written for a client that accepts no answer.
+/// Builds the response of a write. The format is chosen first, so that nothing is written for a
+/// client that accepts no response format.
 struct ObjectResponse: Sendable {
   let representation: Representation
   let target: WriteTarget
@@ -13,7 +13,7 @@ struct ObjectResponse: Sendable {
   let status: StatusCode
   let now: WallTime
 
-  /// As the store has it.
+  /// Returns the response for a stored object.
   func response(_ object: StoredObject) -> APIResponse {
     guard aspect != .scale, let state = ObjectState(object) else {
       return document(object.json, revision: object.modRevision)
@@ -21,7 +21,7 @@ struct ObjectResponse: Sendable {
     return representation.response(status, state, as: target.served, now: now)
   }
 
-  /// As a Txn leaves it; `revision` is 0 for what was never stored.
+  /// Returns the response for an object that a Txn writes. `revision` is 0 if it was not stored.
   func response(_ written: ObjectTransaction.WrittenObject, revision: Int64) -> APIResponse {
     guard aspect != .scale, revision > 0 else {
       return document(written.json, revision: revision)

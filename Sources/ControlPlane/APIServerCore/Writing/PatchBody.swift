@@ -3,7 +3,7 @@ import HTTP
 import JSON
 import Objects
 
-/// One of the patches that change what an object has, read from its body.
+/// A JSON patch, merge patch or strategic merge patch, parsed from a request body.
 enum PatchBody: Equatable, Sendable {
   case json(JSONPatch, strictErrors: [String])
   case merge(JSONObject, strictErrors: [String])
@@ -30,7 +30,7 @@ enum PatchBody: Equatable, Sendable {
     }
   }
 
-  /// As the server's router words it before a handler is asked.
+  /// The error that kube-apiserver's router returns before a handler runs.
   private static let unsupported = APIStatus(
     415, "UnsupportedMediaType", "415: Unsupported Media Type", APIStatus.Details())
 
@@ -79,14 +79,14 @@ enum PatchBody: Equatable, Sendable {
     return object
   }
 
-  /// A JSON patch that does not fit the object; its reason is not told.
+  /// The error for a JSON patch that cannot be applied. It gives no reason.
   private static let cannotApply = APIStatus(
     422, "Invalid", "the server rejected our request due to an error in our request",
     APIStatus.Details())
 
   // MARK: - Applying
 
-  /// The object as the patch makes it; it may be anything that is JSON.
+  /// Returns the patched object, which may be any JSON value.
   func applied(
     to object: JSONObject, type: TypeSchema?
   ) throws(APIStatus) -> JSONValue {
@@ -118,7 +118,8 @@ enum PatchBody: Equatable, Sendable {
     }
   }
 
-  /// As apiserver interpretStrategicMergePatchError has it: 500 for what it does not know.
+  /// Maps errors like apiserver's interpretStrategicMergePatchError, which returns 500 for unknown
+  /// errors.
   private static func status(of error: StrategicMergeError) -> APIStatus {
     switch error {
     case .retainKeysMalformed, .elementOrderMalformed, .deletionsMalformed, .repeatedMergeKey:
@@ -128,7 +129,7 @@ enum PatchBody: Equatable, Sendable {
     }
   }
 
-  /// What strict decoding minds of the patch itself.
+  /// The strict decoding errors of the patch itself.
   var strictErrors: [String] {
     switch self {
     case .json(_, let strictErrors), .merge(_, let strictErrors), .strategic(_, let strictErrors):
@@ -136,7 +137,7 @@ enum PatchBody: Equatable, Sendable {
     }
   }
 
-  /// What an error about the patched object shows of it (patcher.applyJSPatch,
+  /// Returns the value that an error about the patched object quotes (patcher.applyJSPatch,
   /// strategicPatchObject).
   func errorValue(_ patched: JSONValue) -> String {
     switch self {

@@ -5,11 +5,11 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// POST below a pod: what is done with it, rather than what it is to be.
+/// Handles the POST subresources of a pod, which are actions rather than desired state.
 extension WriteRequest {
   // MARK: - Binding
 
-  /// `pods/NAME/binding`, and `bindings`, which names the pod in its body.
+  /// Handles `pods/NAME/binding`, and `bindings`, which names the pod in its body.
   mutating func bind(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction {
     let options = try WriteOptions(exchange)
     let binding = try decodeAction(.bindingBody, &exchange, options)
@@ -43,7 +43,7 @@ extension WriteRequest {
     return commitAction(exchange, transaction, isDryRun: options.isDryRun)
   }
 
-  /// The body of an action, which must be about the pod that the path names.
+  /// Decodes the body of an action, which must name the same pod as the path.
   private func decodeAction(
     _ kind: Kind, _ exchange: inout Exchange, _ options: WriteOptions
   ) throws(APIStatus) -> JSONObject {
@@ -58,7 +58,7 @@ extension WriteRequest {
     return object
   }
 
-  /// Answers with a Status: what was done is no object.
+  /// Commits the action and responds with a Status, because an action creates no object.
   private func commitAction(
     _ exchange: Exchange, _ transaction: ObjectTransaction, isDryRun: Bool
   ) -> HandlerAction {
@@ -70,7 +70,8 @@ extension WriteRequest {
       return exchange.isFresh ? .respond(response) : .refresh
     }
     var commit = PendingCommit(transaction, then: .respond { _ in response })
-    // A drain evicts all pods of a node at once, and many of them spend the same budget.
+    // A drain evicts all pods of a node concurrently, and many of them update the same disruption
+    // budget.
     commit.contendedKey = transaction.writes.map(\.key).first {
       $0.collection == .objects(.podDisruptionBudget)
     }
@@ -84,7 +85,7 @@ extension WriteRequest {
     let options = try WriteOptions(exchange)
     let eviction = try decodeAction(.eviction, &exchange, options)
     let request = try DeleteRequest(eviction["deleteOptions"]?.object ?? JSONObject())
-    // No Txn can compare that a pod has no budget, so the view must know of every budget.
+    // A Txn cannot assert that a pod has no budget, so the view must contain every budget.
     guard exchange.isFresh else { return .refresh }
     let pod = try existing()
     try check(request, pod)

@@ -8,11 +8,11 @@ import Objects
 struct PodWarnings {
   private let spec: JSONObject
   private let annotations: JSONObject
-  /// Where the spec stands, and where the metadata: `spec.template.spec`.
+  /// The field paths of the spec and the metadata, such as `spec.template.spec`.
   private let fieldPath: String
   private let metadata: String
 
-  /// `path`: to the spec.
+  /// `path` is the field path of the spec.
   init(_ template: JSONValue?, spec: JSONObject, at path: [String]) {
     self.spec = spec
     annotations = template?["metadata"]?["annotations"]?.object ?? JSONObject()
@@ -20,7 +20,7 @@ struct PodWarnings {
     metadata = (path.dropLast() + ["metadata"]).joined(separator: ".")
   }
 
-  /// In Kubernetes' order; what containers are warned of comes between the two.
+  /// The warnings before and after those about containers, in Kubernetes' order.
   var leading: [String] {
     labels + spreads + deprecatedAnnotations + volumes
       + duplicates("hostAliases", "ip") + duplicates("imagePullSecrets", "name") + emptySecrets
@@ -29,7 +29,7 @@ struct PodWarnings {
 
   var trailing: [String] { grace + affinities }
 
-  // MARK: - Labels of nodes
+  // MARK: - Node labels
 
   /// pkg/api/node GetNodeLabelDeprecatedMessage.
   private static let deprecatedLabels: [String: String] = [
@@ -110,7 +110,7 @@ struct PodWarnings {
     }
   }
 
-  // MARK: - What does nothing any more
+  // MARK: - Non-functional fields
 
   private static let deprecatedAnnotations = [
     ("scheduler.alpha.kubernetes.io/critical-pod", "v1.16+", "priorityClassName"),
@@ -175,7 +175,7 @@ struct PodWarnings {
   private var volumes: [String] {
     elements(spec["volumes"]).flatMap { index, volume in
       Self.deprecatedVolumes.filter { volume[$0.0]?.object != nil }.map { name, text in
-        // Go's field is named so, whatever JSON calls it.
+        // Kubernetes' warning uses the Go field name here, not the JSON name.
         "\(fieldPath).volumes[\(index)].\(name == "storageos" ? "storageOS" : name): \(text)"
       }
     }

@@ -1,9 +1,9 @@
 import Base
 import JSON
 
-/// Keys that come twice in a YAML body, in the words of Go's decoder (sigs.k8s.io/yaml).
+/// The duplicate keys of a YAML body, with the messages of Go's decoder (sigs.k8s.io/yaml).
 struct RepeatedKeys {
-  /// As warnings tell them, one each.
+  /// One warning for each duplicate key.
   let lines: [String]
 
   init(_ keys: [YAMLDocument.DuplicateKey]) {
@@ -13,7 +13,7 @@ struct RepeatedKeys {
     }
   }
 
-  /// As an error tells them, all at once; nil where there are none.
+  /// All duplicates as one error message, or nil if there are none.
   var error: String? {
     lines.isEmpty ? nil : "yaml: unmarshal errors:\n  " + lines.joined(separator: "\n  ")
   }

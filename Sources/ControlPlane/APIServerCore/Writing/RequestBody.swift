@@ -4,26 +4,26 @@ import JSON
 import Objects
 import Schemas
 
-/// Reads the object of a request's body, as Kubernetes' decoders do: what they cannot read is 400
-/// with Go's texts, fields that the kind does not have are dropped, named in warnings or refused.
+/// Decodes the object in a request body like Kubernetes' decoders. An undecodable body is a 400
+/// with Go's message. Unknown fields are dropped, reported as warnings, or rejected.
 struct RequestBody {
-  /// Bytes of a body.
+  /// The maximum size of a body.
   static let bytesMax = 3 << 20
 
-  /// What is served under the path: its version is the body's.
+  /// The kind and version that the path serves, which the body must match.
   let kind: Kind
   let validation: WriteOptions.FieldValidation
-  /// Options are a kind of every group, and of no resource.
+  /// Whether the body is an options object, which exists in every group and has no resource.
   var isOptions = false
 
-  /// What the text of a body says beside its object.
+  /// The duplicates that were found while parsing the body.
   private struct Duplicates {
-    /// An object in JSON has a member twice.
+    /// Whether a JSON object has a duplicate member.
     var hasDuplicateMember = false
     var repeatedKeys = RepeatedKeys([])
   }
 
-  /// An object with the fields that its kind has, without nulls.
+  /// The decoded object, without unknown fields and nulls.
   struct Decoded: Equatable, Sendable {
     var object: JSONObject
     var warnings: [String]
@@ -104,7 +104,7 @@ struct RequestBody {
 
   // MARK: - Type
 
-  /// Puts `apiVersion` and `kind` first; what the body leaves out is what the path says.
+  /// Puts `apiVersion` and `kind` first. Missing values default to those of the path.
   private func setType(of object: inout JSONObject) throws(APIStatus) {
     let apiVersion = object["apiVersion"]?.string ?? ""
     let name = object["kind"]?.string ?? ""
@@ -134,7 +134,7 @@ struct RequestBody {
 
   private func kindMismatch(_ apiVersion: String, _ name: String) -> APIStatus {
     let version = String(apiVersion.split(byte: "/").last ?? "")
-    // Kubernetes still knows the first version of definitions, although it serves it no more.
+    // Kubernetes still recognizes v1beta1 CRDs, although it no longer serves them.
     let served =
       apiVersion == "apiextensions.k8s.io/v1beta1" ? "apiextensions.k8s.io/v1" : apiVersion
     guard let other = ResourceTable.kubernetes.resource(apiVersion: served, kind: name) else {
@@ -160,7 +160,7 @@ struct RequestBody {
 
   // MARK: - Fields
 
-  /// `text`: of a body in JSON.
+  /// `text` is the body if it is JSON.
   private func validated(
     _ object: JSONObject, _ found: Duplicates, text: Bytes?
   ) throws(APIStatus) -> Decoded {
@@ -182,7 +182,7 @@ struct RequestBody {
     return try applyFieldValidation(normalized.object, strictErrors, found)
   }
 
-  /// A custom object must say its own type, and its schema tells which fields it has.
+  /// Validates a custom object, which must specify its own type. Its schema defines its fields.
   private func validated(
     _ object: JSONObject, as custom: CustomVersion, _ found: Duplicates, _ body: Bytes, isJSON: Bool
   ) throws(APIStatus) -> Decoded {
@@ -208,7 +208,7 @@ struct RequestBody {
     return try applyFieldValidation(normalized.object, repeated + normalized.strictErrors, found)
   }
 
-  /// Warns of what strict decoding minds, or refuses it.
+  /// Returns strict decoding errors as warnings, or throws them in strict mode.
   private func applyFieldValidation(
     _ object: JSONObject, _ strictErrors: [String], _ found: Duplicates
   ) throws(APIStatus) -> Decoded {
@@ -222,7 +222,7 @@ struct RequestBody {
       "strict decoding error: " + strictErrors.joined(separator: ", "))
   }
 
-  // MARK: - Refusals (apiserver transformDecodeError)
+  // MARK: - Errors (apiserver transformDecodeError)
 
   private func decodeError(_ name: String, _ version: String, _ reason: String) -> APIStatus {
     .badRequest(
@@ -253,7 +253,7 @@ struct RequestBody {
         + "(\(Self.summary(body)))")
   }
 
-  /// Bytes of a body that an error shows.
+  /// The number of body bytes that an error quotes.
   private static let summaryMax = 30
 
   private static func summary(_ body: Bytes) -> String {

@@ -11,12 +11,12 @@ enum Scale {
   private static let specPath = MemberPath(".spec.replicas")
   private static let actualPath = MemberPath(".status.replicas")
 
-  /// Returns where objects of a kind say how many replicas are wanted.
+  /// Returns the path of the desired replica count in objects of a kind.
   static func desiredPath(_ kind: Kind) -> MemberPath {
     kind.custom?.version.scale?.specReplicas ?? specPath
   }
 
-  /// Returns the Scale of a custom object. Throws 500 for one that wants no number of replicas.
+  /// Returns the Scale of a custom object. Throws 500 if it has no replicas field.
   static func state(
     of state: ObjectState, _ custom: CustomVersion, _ kind: Kind
   ) throws(APIStatus) -> ObjectState {
@@ -29,7 +29,7 @@ enum Scale {
     return ObjectState(state.key, of(object, kind).bytes, revision: state.revision)
   }
 
-  /// Returns the Scale that the scale subresource shows of an object.
+  /// Returns the Scale that the scale subresource serves for an object.
   static func of(_ object: JSONObject, _ kind: Kind) -> JSONObject {
     let meta = object["metadata"]
     var scaleMetadata = JSONObject()
@@ -54,13 +54,13 @@ enum Scale {
     ])
   }
 
-  /// The object with the replicas that a Scale wants. Its metadata may name the state that was
-  /// read.
+  /// Returns the object with the Scale's replica count. The Scale's uid and resourceVersion become
+  /// preconditions.
   static func applied(
     _ scale: JSONObject, to current: StoredObject, _ kind: Kind
   ) throws(APIStatus) -> JSONObject {
     let replicas = scale["spec"]?["replicas"]?.int64 ?? 0
-    // A custom kind's own validation words the refusal.
+    // A custom kind's own validation reports the error.
     if !kind.isCustom { try checkReplicas(replicas, name: current.meta.name) }
     var object = current.json
     desiredPath(kind).set(.number(replicas), in: &object)
@@ -86,7 +86,7 @@ enum Scale {
         ]))
   }
 
-  /// In the form of a query's `labelSelector`; nil where there is none.
+  /// Returns the selector in `labelSelector` query syntax, or nil if there is none.
   private static func selector(_ selector: JSONValue?, _ kind: Kind) -> String? {
     guard let selector, !selector.isNull else { return nil }
     let json: JSONValue = kind == .replicationController ? ["matchLabels": selector] : selector

@@ -2,37 +2,37 @@ import Base
 import JSON
 import Objects
 
-/// What strict decoding complains of, in the order and the words of Kubernetes (sigs.k8s.io/json):
-/// fields that a type does not have, and members that come twice.
+/// Finds the errors of strict decoding, in Kubernetes' order and with its messages
+/// (sigs.k8s.io/json): unknown fields and duplicate members.
 ///
-/// Reads the text once more, because a parsed object has lost both: only for bodies that are known
-/// to have something to complain of. The text must be JSON that was parsed before.
+/// It scans the text again, because a parsed object has lost both. Use it only for bodies that are
+/// known to have such errors. The text must be valid JSON.
 struct StrictFields {
   private let text: [UInt8]
   private let isPatch: Bool
   private var offset = 0
   private var path: [Step] = []
   private var errors: [String] = []
-  /// The hashes of those: a path is only written out once it is known to be new, since a body may
-  /// repeat a member below a very long name as often as it has room for.
+  /// The hashes of the reported errors. A path is formatted only once it is known to be new,
+  /// because a body may repeat a member below a very long name many times.
   private var reported: Set<Int> = []
 
-  /// `spec`, `.containers`, `[0]`
+  /// One path component, such as `spec`, `.containers` or `[0]`.
   private struct Step {
     let text: String
-    /// The hash of the whole path that ends with this step.
+    /// The hash of the path up to and including this component.
     let hash: Int
   }
 
-  /// Complaints that Kubernetes keeps.
+  /// The maximum number of errors that Kubernetes reports.
   private static let errorsMax = 100
 
-  /// What a value is read as.
+  /// The expected type of a value.
   enum Shape {
     case type(FieldType)
-    /// Any value, read by the decoder itself: only repeated members are told.
+    /// Any value that the decoder reads generically. Only duplicate members are reported.
     case free
-    /// A value with a decoder of its own, which tells nothing.
+    /// A value with a custom decoder. Nothing is reported.
     case opaque
     /// The operations of a JSON patch.
     case patch
@@ -46,8 +46,8 @@ struct StrictFields {
     return fields.errors
   }
 
-  /// Of an object whose text does not matter: Kubernetes makes one of its own then, with the
-  /// members in the order of their names.
+  /// Returns the errors of an object without its original text. Kubernetes then encodes the object
+  /// with its members sorted by name.
   static func errors(in object: JSONObject, type: TypeSchema) -> [String] {
     errors(
       in: Bytes(JSONValue.object(object).sorted.text()), as: .type(.object(type.name)))
@@ -159,7 +159,7 @@ extension StrictFields.Shape {
     if case .opaque = self { true } else { false }
   }
 
-  /// How a member is read; nil for one that an object of this shape does not have.
+  /// Returns the shape of a member, or nil if it is unknown.
   fileprivate func member(_ name: String) -> Self? {
     switch self {
     case .type(.object(let type)):

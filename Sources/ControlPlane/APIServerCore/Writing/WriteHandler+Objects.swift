@@ -5,7 +5,7 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Whole objects: POST and PUT.
+/// Handles POST and PUT of complete objects.
 extension WriteRequest {
   mutating func create(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction {
     let options = try WriteOptions(exchange)
@@ -24,15 +24,16 @@ extension WriteRequest {
     return try verdict(exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
   }
 
-  /// The pod's account may come any moment.
+  /// Whether a pod should wait for its service account, which may be created shortly.
   private func shouldWaitForServiceAccount(_ object: JSONObject, _ exchange: Exchange) -> Bool {
     serving.instant < exchange.arrived.instant + ObjectRegistry.accountWait
       && WriteHandler.registry(serving.settings)
         .awaitedAccount(of: object, target.kind, in: target.namespace, serving.view) != nil
   }
 
-  /// A new object as it is kept. What asks for a certificate says who asks, whatever its writer
-  /// says (registry/certificates/certificates PrepareForCreate).
+  /// Returns the intent that creates the object in its storage version. A CertificateSigningRequest
+  /// gets the requester's identity, whatever its body contains (registry/certificates/certificates
+  /// PrepareForCreate).
   func creation(of object: JSONObject, _ exchange: Exchange) -> Intent {
     var object = KindVersion.stored(object, of: target.kind)
     if target.kind == .certificateSigningRequest, let user = exchange.user {
@@ -84,7 +85,7 @@ extension WriteRequest {
     return try verdict(exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
   }
 
-  /// Who creates by another verb must be allowed to create.
+  /// An update or apply that creates an object also requires the `create` permission.
   func checkMayCreate(_ exchange: Exchange) throws(APIStatus) {
     guard let user = exchange.user, !user.isMaster else { return }
     var attributes = Authorization.attributes(of: exchange.info)
@@ -94,7 +95,7 @@ extension WriteRequest {
 
   // MARK: - Bodies
 
-  /// The body's object; its warnings go with whatever answer there will be.
+  /// Decodes the body, and adds its warnings to the exchange.
   func body(
     _ exchange: inout Exchange, _ options: WriteOptions, _ aspect: ObjectAspect = .mainResource
   ) throws(APIStatus) -> JSONObject {
@@ -104,7 +105,7 @@ extension WriteRequest {
     return decoded.object
   }
 
-  /// An object lies where the path says (rest.EnsureObjectNamespaceMatchesRequestNamespace).
+  /// Sets the object's namespace from the path (rest.EnsureObjectNamespaceMatchesRequestNamespace).
   func ensureNamespace(_ object: inout JSONObject) throws(APIStatus) {
     let specified = object["metadata"]?["namespace"]?.string ?? ""
     guard specified != target.namespace else { return }
@@ -141,7 +142,7 @@ extension WriteRequest {
           + "UID in precondition: \(specified), UID in object meta: \(current)"))
   }
 
-  /// Kinds of which a writer must say which state it has read.
+  /// Validates the resourceVersion, which some kinds require for an update.
   private func checkVersion(_ specified: String) throws(APIStatus) {
     if !specified.isEmpty, UInt64(specified) == nil {
       throw APIStatus(
@@ -167,10 +168,10 @@ extension WriteRequest {
   }
 }
 
-/// What a PUT may do, by kind (Kubernetes' strategies, AllowCreateOnUpdate and
-/// AllowUnconditionalUpdate).
+/// The PUT rules of each kind (AllowCreateOnUpdate and AllowUnconditionalUpdate in Kubernetes'
+/// strategies).
 enum UpdateRules {
-  /// A PUT of what is not there creates it.
+  /// The kinds for which a PUT creates a missing object.
   static let createOnUpdateKinds: Set<Kind> = [
     .clusterRole, .clusterRoleBinding, .endpoints, .event, .lease, .limitRange, .role,
     .roleBinding, .service,
@@ -184,7 +185,7 @@ enum UpdateRules {
     "validatingadmissionpolicybindings", "validatingwebhookconfigurations", "volumeattachments",
   ]
 
-  /// A PUT without resourceVersion replaces whatever is there.
+  /// Whether a PUT without a resourceVersion replaces the current object.
   static func isUnconditional(_ kind: Kind) -> Bool {
     !kind.isCustom && !conditional.contains(kind.directory)
   }

@@ -6,11 +6,10 @@ import ReconcilerKit
 import Registry
 import Schemas
 
-/// POST, PUT, PATCH, DELETE.
+/// Handles POST, PUT, PATCH and DELETE.
 ///
-/// Every verb reads the object from the view, lets the registry make a Txn of what is asked, and
-/// answers with what the Txn leaves. A Txn whose compares fail is asked for again from a newer
-/// view.
+/// Each verb reads the object from the view, has the registry build a Txn, and responds with the
+/// Txn's result. If the Txn's compares fail, the handler runs again with a newer view.
 enum WriteHandler {
   static func registry(_ settings: APISettings) -> ObjectRegistry {
     var registry = ObjectRegistry(writer: "keelson-apiserver")
@@ -90,14 +89,14 @@ struct WriteRequest {
   let representation: Representation
   let serving: ServerContext
   var context: PlanContext
-  /// Of what the registry has taken: what is refused is not warned of.
+  /// The warnings for writes that the registry accepted. Rejected writes get none.
   private(set) var warnings: [String] = []
-  /// The write was given up for now, because it waits for a webhook.
+  /// The webhook call that the write is waiting for, if any.
   private(set) var pendingWebhook: Rejection?
-  /// The client writes a Scale, and so webhooks and policies are shown one.
+  /// Whether the client writes a Scale, which webhooks and policies then see.
   var admitsAsScale = false
 
-  /// A custom object is changed in the version that the path names.
+  /// The current custom object, converted to the version in the path.
   var convertedCurrent: StoredObject?
 
   init(
@@ -110,16 +109,16 @@ struct WriteRequest {
     self.context = context
   }
 
-  /// What the path names, as the view has it.
+  /// The object that the path names, from the view.
   var current: StoredObject? { convertedCurrent ?? serving.view[target.key] }
 
-  /// As `current`; 404 where there is none.
+  /// Returns `current`, or throws 404.
   func existing() throws(APIStatus) -> StoredObject {
     guard let current else { throw APIStatus(.notFound(target.kind, name: target.name)) }
     return current
   }
 
-  /// The registry's Txn for these intents, in the name of a field manager.
+  /// Returns the registry's Txn for these intents, attributed to a field manager.
   mutating func transaction(
     _ intents: [Intent], guards: [Guard] = [], manager: FieldManager?
   ) throws(APIStatus) -> ObjectTransaction {
@@ -138,9 +137,9 @@ struct WriteRequest {
     }
   }
 
-  /// Commits what a Txn writes, and answers with the object that the path is about.
+  /// Commits a transaction, and responds with the object that the path names.
   ///
-  /// What changes nothing, and what is only tried, is answered from a view that is fresh.
+  /// No-op writes and dry runs respond only from a fresh view.
   func verdict(
     _ exchange: Exchange, _ transaction: ObjectTransaction, isDryRun: Bool,
     _ aspect: ObjectAspect = .mainResource, _ status: StatusCode = .ok
@@ -157,7 +156,7 @@ struct WriteRequest {
       preconditionFailure("a write of an object writes it")
     }
     try serving.unreadable.check(transaction)
-    // What is only tried is refused like what is written; a deletion grants nothing.
+    // Dry runs get the same checks as real writes. A deletion grants no permissions.
     if exchange.info.verb != .delete, let user = exchange.user {
       try Escalation.check(transaction, by: user, serving)
       try NodeRestriction(user, serving)?.check(transaction)
@@ -176,7 +175,7 @@ struct WriteRequest {
     )
   }
 
-  /// Whose the written fields become.
+  /// Returns the field manager of the write.
   func manager(_ options: WriteOptions, _ aspect: ObjectAspect = .mainResource) -> FieldManager {
     FieldManager(
       name: options.fieldManager, operation: .update, apiVersion: target.served.apiVersion,

@@ -3,26 +3,26 @@ import HTTP
 import Objects
 import ReconcilerKit
 
-/// What the query of a write says beside its object (meta/v1 CreateOptions, UpdateOptions,
-/// PatchOptions). Parameters that no option has are nobody's business.
+/// The query options of a write (meta/v1 CreateOptions, UpdateOptions, PatchOptions). Unknown
+/// parameters are ignored.
 struct WriteOptions: Equatable, Sendable {
-  /// Everything up to the commit, and an answer as if it had been made.
+  /// Whether to do everything except the commit, and respond as if it had succeeded.
   var isDryRun = false
-  /// Whose fields the written ones become: what the query names, else the client's first word about
-  /// itself (apiserver managerOrUserAgent).
+  /// The manager of the written fields: from the query, or else the start of the User-Agent
+  /// (apiserver managerOrUserAgent).
   var fieldManager = ""
   var fieldValidation = FieldValidation.warn
-  /// Server-side apply takes fields from other managers.
+  /// Whether server-side apply takes over fields from other managers.
   var isForced = false
 
-  /// What happens to fields that the kind does not have, and to fields that come twice.
+  /// How unknown and duplicate fields are handled.
   enum FieldValidation: String, Sendable {
     case ignore = "Ignore"
     case warn = "Warn"
     case strict = "Strict"
   }
 
-  /// Bytes of a field manager's name.
+  /// The maximum length of a field manager's name.
   private static let managerBytesMax = 128
 
   init(_ exchange: Exchange, isApply: Bool = false) throws(APIStatus) {
@@ -68,7 +68,7 @@ struct WriteOptions: Equatable, Sendable {
     }
   }
 
-  /// 422 about options, which are a kind of their own.
+  /// Returns a 422 for invalid options of this kind.
   static func invalid(_ kind: String, _ errors: [FieldError]) -> APIStatus {
     let kind = Kind(
       group: "meta.k8s.io", version: "v1", name: kind, plural: "", isNamespaced: false)
@@ -100,7 +100,7 @@ struct WriteOptions: Equatable, Sendable {
     return errors
   }
 
-  /// The User-Agent up to its first slash, without what is not printable.
+  /// Returns the User-Agent up to its first slash, without unprintable characters.
   private static func userAgentPrefix(of fields: HeaderFields) -> String {
     guard let agent = fields["user-agent"]?.utf8 else { return "unknown" }
     var name = ""

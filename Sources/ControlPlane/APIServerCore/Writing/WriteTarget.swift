@@ -1,11 +1,11 @@
 import JSON
 import Objects
 
-/// What a write is about: a collection, and mostly one object in it.
+/// The target of a write: a collection, and usually one object in it.
 struct WriteTarget: Equatable, Sendable {
-  /// As the path's version has it: bodies and answers are of this one.
+  /// The kind in the version of the path, which bodies and responses use.
   let served: Kind
-  /// As it is kept.
+  /// The kind in its storage version.
   let kind: Kind
   /// Empty for cluster-wide kinds, and for a collection across all namespaces.
   let namespace: String
@@ -19,7 +19,8 @@ struct WriteTarget: Equatable, Sendable {
     name = binding["metadata"]?["name"]?.string ?? ""
   }
 
-  /// Throws 404 for what is not kept, 405 for a path that does not take the verb.
+  /// Throws 404 for a resource that is not stored, and 405 for a path that does not support the
+  /// verb.
   init(_ info: RequestInfo) throws(APIStatus) {
     guard let requested = info.resource, let resource = requested.resource,
       let kind = resource.storedKind
@@ -53,12 +54,12 @@ struct WriteTarget: Equatable, Sendable {
     }
   }
 
-  /// For a path that names an object.
+  /// The object's key. The path must name an object.
   var key: ObjectKey { ObjectKey(kind, namespace: namespace, name: name) }
 }
 
 extension APIStatus {
-  /// A path that is served, by other methods.
+  /// The error for a path that is served, but not with this method.
   static let methodNotAllowed = APIStatus(
     405, "MethodNotAllowed", "the server does not allow this method on the requested resource",
     Details())

@@ -3,12 +3,13 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// What Kubernetes warns of although it takes it: versions that will go, and pods that are hardly
-/// meant so (api/pod/warnings.go).
+/// Kubernetes' warnings about accepted writes: deprecated versions, and pod specs that are probably
+/// mistakes (api/pod/warnings.go).
 public enum WriteWarnings {
-  /// Of every request for such a kind, reads too (apiserver deprecation.WarningMessage).
+  /// Returns the warnings for every request on a deprecated kind, including reads (apiserver
+  /// deprecation.WarningMessage).
   public static func deprecation(_ kind: Kind) -> [String] {
-    // Every request comes by: most are seen not to be one by their kind alone.
+    // Every request passes through here, so this cheap test excludes most of them.
     guard kind.group.isEmpty else { return [] }
     switch kind.name {
     case "ComponentStatus": return ["v1 ComponentStatus is deprecated in v1.19+"]
@@ -18,7 +19,7 @@ public enum WriteWarnings {
     }
   }
 
-  /// Of a new object, or of what a change makes of an older one: once is enough.
+  /// Returns the warnings for a new object, or those that an update newly introduces.
   public static func content(of intent: Intent) -> [String] {
     switch intent {
     case .create(let kind, let object) where kind.isCustom:
@@ -36,7 +37,7 @@ public enum WriteWarnings {
     }
   }
 
-  /// Custom objects may have finalizers without a domain, which other kinds refuse.
+  /// Custom objects may have finalizers without a domain, which other kinds reject.
   private static func finalizers(of object: JSONObject, previous known: Set<String>) -> [String] {
     let finalizers = (object["metadata"]?["finalizers"]?.array ?? []).compactMap(\.string)
     return finalizers.filter {
@@ -48,7 +49,7 @@ public enum WriteWarnings {
     }
   }
 
-  /// Names that pods' hostnames are made of.
+  /// Warns about names that become part of pod hostnames but are not DNS labels.
   private static func name(of object: JSONObject, _ kind: Kind) -> [String] {
     let owner: String
     switch kind.directory {
@@ -58,7 +59,7 @@ public enum WriteWarnings {
       owner = "Pod names and hostnames"
     default: return []
     }
-    // A generated name is longer only by letters and digits.
+    // A generated name only adds letters and digits.
     let name = object["metadata"]?["name"]?.string ?? ""
     let violations = name.isEmpty ? [] : NameSyntax.validateLabel(name)
     guard !violations.isEmpty else { return [] }
@@ -168,7 +169,7 @@ public enum WriteWarnings {
     return warnings
   }
 
-  /// Nobody can have half a byte.
+  /// Warns about fractional byte quantities.
   private static func amountWarnings(_ resources: JSONValue?, at fieldPath: String) -> [String] {
     ["limits", "requests"].flatMap { side in
       ["memory", "ephemeral-storage"].compactMap { name in
@@ -188,7 +189,8 @@ public enum WriteWarnings {
     var warnings: [String] = []
     for (index, variable) in variables.enumerated() {
       guard let name = variable["name"]?.string else { continue }
-      // A value that is made of the earlier one of the name needs that one.
+      // Only a repeated name can hide an earlier definition. It is not reported if its value
+      // references that definition.
       guard !seen.insert(name).inserted else { continue }
       // The search can take quadratic time, so it uses only the start of a long name.
       let reference = "$(\(name))".utf8.prefix(64)

@@ -77,14 +77,15 @@ extension WriteRequest {
             + "and no existing object was found"))
     }
     try checkMayCreate(exchange)
-    // A manifest that was saved from another cluster has that cluster's version.
+    // A manifest that was saved from another cluster has that cluster's resourceVersion.
     var object = object
     object.edit("metadata") { $0["resourceVersion"] = nil }
     let transaction = try transaction([creation(of: object, exchange)], manager: manager)
     return try verdict(exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
   }
 
-  /// The body as it is: which fields it has is what apply is about. It is YAML, and so may be JSON.
+  /// Parses the body without normalizing it, because apply depends on exactly which fields it has.
+  /// The body is YAML or JSON.
   private static func configuration(
     _ exchange: inout Exchange, _ options: WriteOptions
   ) throws(APIStatus) -> JSONObject {
@@ -97,7 +98,7 @@ extension WriteRequest {
           return object
         }
       } catch {
-        // YAML's reader tells what is wrong.
+        // The YAML parser below reports the error.
       }
     }
     let documents: [YAMLDocument]
@@ -147,7 +148,7 @@ extension JSONValue {
 }
 
 extension Scale {
-  /// What a Scale says of the object itself.
+  /// Converts an applied Scale to an apply configuration for the scaled object.
   fileprivate static func configuration(
     _ scale: JSONObject, _ kind: Kind
   ) throws(APIStatus) -> JSONObject {
@@ -160,7 +161,7 @@ extension Scale {
     }
     let replicas = scale["spec"]?["replicas"]?.int64 ?? 0
     try checkReplicas(replicas, name: scale["metadata"]?["name"]?.string ?? "")
-    // It names the object, and changes nothing else of its metadata.
+    // Only the identifying metadata is copied.
     let meta = (scale["metadata"]?.object?.members ?? []).filter {
       ["name", "namespace", "resourceVersion", "uid"].contains($0.name)
     }

@@ -21,7 +21,7 @@ extension WriteRequest {
     return .commit(PendingCommit(transaction, then: .respond { _ in deletedResponse }))
   }
 
-  /// What the client relies on (meta/v1 Preconditions).
+  /// Checks the request's preconditions (meta/v1 Preconditions).
   func check(_ request: DeleteRequest, _ current: StoredObject) throws(APIStatus) {
     if let uid = request.uid, uid != current.meta.uid {
       throw conflict(
@@ -55,7 +55,7 @@ extension WriteRequest {
     ].contains(kind.directory)
   }
 
-  /// The object was there, and is no more.
+  /// Returns the success Status for a deleted object.
   private func deletedResponse(_ object: StoredObject) -> APIResponse {
     var details = APIStatus.Details(
       name: target.name, group: target.served.group, kind: target.served.plural)

@@ -5,8 +5,8 @@ import Objects
 import ReconcilerKit
 import Schemas
 
-/// PATCH: the object as the view has it, changed by a patch, is written as by a PUT. Only what the
-/// patch itself says is a precondition.
+/// Handles PATCH: applies the patch to the object in the view, and writes the result like a PUT.
+/// The only preconditions are those in the patch.
 extension WriteRequest {
   mutating func patch(
     _ exchange: inout Exchange, _ aspect: ObjectAspect = .mainResource
@@ -34,14 +34,15 @@ extension WriteRequest {
     return try verdict(exchange, transaction, isDryRun: options.isDryRun, aspect)
   }
 
-  /// What a GET of the path shows.
+  /// Returns the object as a GET of the path would.
   private func versioned(_ current: StoredObject, _ aspect: ObjectAspect) -> JSONObject {
     var object = current.json
     object.edit("metadata") { $0["resourceVersion"] = .string(String(current.modRevision)) }
     return aspect.clientView(object, target)
   }
 
-  /// The patched value as an object of its kind; what does not fit is the patch's fault (422).
+  /// Normalizes the patched value to an object of its kind. Throws 422 if the patch made it
+  /// invalid.
   private func normalized(
     _ patched: JSONValue, by patch: PatchBody, _ aspect: ObjectAspect, _ options: WriteOptions,
     _ exchange: inout Exchange
@@ -58,7 +59,7 @@ extension WriteRequest {
     return normalized
   }
 
-  /// Returns the object, and what strict decoding minds of it.
+  /// Returns the object and its strict decoding errors.
   private static func normalized(
     _ patched: JSONValue, to kind: Kind, by patch: PatchBody
   ) throws(APIStatus) -> (JSONObject, [String]) {
@@ -103,7 +104,7 @@ extension WriteRequest {
       return "no kind \"\(name)\" is registered for version \"\(apiVersion)\" "
         + "in scheme \"pkg/api/legacyscheme/scheme.go:30\""
     }
-    // The object is read as what it says before it is found to be of another kind.
+    // Kubernetes decodes the object as its stated kind before it detects the mismatch.
     if let type = Schema.kubernetes.type(of: other),
       let problem = SchemaCheck.firstUndecodable(in: object, type: type)
     {
@@ -113,7 +114,7 @@ extension WriteRequest {
       + "unknown conversion"
   }
 
-  /// The message names no kind, because none could be made of the patched object.
+  /// Returns a 422 that names no kind, because the patched object could not be decoded.
   private static func invalidPatch(_ value: String, _ reason: String) -> APIStatus {
     let none = Kind(group: "", version: "", name: "", plural: "", isNamespaced: false)
     return APIStatus(

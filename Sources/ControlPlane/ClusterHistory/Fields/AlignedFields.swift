@@ -3,8 +3,8 @@ import JSON
 
 /// Several versions of an object or a list, split into fields that can be compared by name.
 ///
-/// The elements of a list are named by a key such as `name`. This needs no schema, so it also works
-/// for a kind whose definition has changed or is gone.
+/// List elements are identified by a key such as `name`. This needs no schema, so it also works for
+/// a kind whose definition has changed or been deleted.
 struct AlignedFields {
   /// The fields of each version. An absent version has none.
   let versions: [JSONObject]
@@ -15,7 +15,7 @@ struct AlignedFields {
   /// A value with a longer path is not split. This bounds the recursion and the output.
   private static let pathBytesMax = 256
 
-  /// Returns nil for values that are compared as a whole.
+  /// Fails for values that are compared atomically.
   init?(_ values: [JSONValue?], at path: String) {
     guard path.utf8.count < Self.pathBytesMax else { return nil }
     parent = path

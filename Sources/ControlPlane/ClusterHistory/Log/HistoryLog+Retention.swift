@@ -37,7 +37,7 @@ extension HistoryLog {
       grouping: index.entries(after: revision, through: .max).filter { !unused(after: $0).isEmpty }
     ) { scopes[Int($0.object)] }
     let sizes = candidates.mapValues { Self.bytes(of: $0.flatMap(unused)) }
-    // The largest level at which the namespaces above it give up `excess` bytes in total.
+    // The largest size limit at which the namespaces above it free `excess` bytes in total.
     var (level, total) = (0, 0)
     for (rank, size) in sizes.values.sorted(by: >).enumerated() {
       total += size

@@ -2,8 +2,8 @@ import Base
 
 /// The history on disk: records in segment files, a manifest, and an index in memory.
 ///
-/// Nothing counts before `commit`, so a crash returns to the last commit. After an error, the value
-/// must be dropped and the log opened again. Every call blocks.
+/// Nothing is durable before `commit`, so a crash returns to the last commit. After an error, the
+/// value must be dropped and the log opened again. Every call blocks.
 struct HistoryLog {
   typealias Entry = HistoryIndex.Entry
   typealias Segment = HistoryManifest.Segment
@@ -21,8 +21,8 @@ struct HistoryLog {
   private var unsynced: Set<UInt32> = []
   private var lastNumber: UInt32 = 0
 
-  /// Opens the log. Files of another store, or with an unreadable manifest, are moved to the
-  /// subdirectory that `onArchive` is told.
+  /// Opens the log. Files of another store, or with an unreadable manifest, are moved to a
+  /// subdirectory, which is passed to `onArchive`.
   init(
     on disk: any Disk, key: any EncryptionKey, storeRevision: Int64, segmentBytes: Int,
     onArchive: (FilePath) -> Void

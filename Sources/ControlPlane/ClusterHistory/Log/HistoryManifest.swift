@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// The file that says which bytes of which segments are the history. Replacing it is the commit.
+/// The file that lists the valid bytes of each segment. Replacing it commits the history.
 ///
 /// It has two lines: a JSON object, and that line's CRC32C in decimal.
 struct HistoryManifest: Equatable, Sendable {
@@ -20,7 +20,7 @@ struct HistoryManifest: Equatable, Sendable {
   var revision: Int64
   /// A time at which the store had no later change.
   var time: WallTime
-  /// The gaps that any namespace has, in ascending order and without overlaps. Other API servers
+  /// The union of all namespaces' gaps, in ascending order and without overlaps. Other API servers
   /// and earlier releases know only these.
   var gaps: [HistoryGap]
   /// The first gap of each namespace whose changes have expired earlier than those of others. The

@@ -20,7 +20,8 @@ struct HistoryRecord: Equatable, Sendable {
   }
 
   var operation: Operation
-  /// Whether a list found this version. Its author is then unknown, and it may be older.
+  /// Whether this version was found by a list. Its author is then unknown, and it may be older than
+  /// its revision.
   var isObserved = false
   var revision: Int64
   var time: WallTime

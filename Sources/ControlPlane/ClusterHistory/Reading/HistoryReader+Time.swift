@@ -14,7 +14,7 @@ extension HistoryReader {
   /// Returns the revision that was current at a point. In a gap, it is the one before the gap.
   func revision(_ parameter: String) throws -> Int64? { try point(parameter)?.revision }
 
-  /// Returns the revision of a point, and refuses one at which the state is unknown.
+  /// Returns the revision of a point. Throws 410 if the state at that point is unknown.
   func knownRevision(_ parameter: String) throws -> Int64? {
     guard let (revision, gap) = try point(parameter) else { return nil }
     guard let gap else { return revision }

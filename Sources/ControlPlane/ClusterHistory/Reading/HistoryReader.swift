@@ -7,7 +7,7 @@ import ReconcilerKit
 import Registry
 import Schemas
 
-/// The history as one request sees it: the selected objects, as far as the user may read them.
+/// Reads the history for one request: the selected objects that the user may read.
 final class HistoryReader {
   typealias Entry = HistoryIndex.Entry
 
@@ -24,7 +24,7 @@ final class HistoryReader {
   private var objectKeys: [Int32: ObjectKey?] = [:]
   private(set) var bytesRead = 0
 
-  /// A response is built in memory, so a request that needs more is refused.
+  /// A response is built in memory, so a request that needs more is rejected.
   private static let responseBytesMax = 64 << 20
 
   init(_ request: HistoryRequest, of log: HistoryLog, purges: [Bytes: Purge], now: WallTime) throws
@@ -153,7 +153,7 @@ final class HistoryReader {
     return previous.operation != .remove && mayRead(previous) ? previous : nil
   }
 
-  /// Whether an entry stands for a change. What a list found is one only after an unfilled gap.
+  /// Whether an entry represents a change. An entry from a list does so only after an unfilled gap.
   func isChange(_ entry: Entry) -> Bool {
     !entry.isObserved
       || !isStatusUpdate(entry)

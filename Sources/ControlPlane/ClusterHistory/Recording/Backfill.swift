@@ -15,7 +15,8 @@ struct Backfill {
   fileprivate var queue: [Attempt] = []
   fileprivate var current: Attempt?
   fileprivate var due: Instant?
-  /// The delay before the next round. It grows, because a gap that all servers have stays.
+  /// The delay before the next round. It grows, because a gap that all servers share can never be
+  /// filled.
   fileprivate var delay = Duration.seconds(5)
 
   mutating func restart() { (queue, due, delay) = ([], nil, .seconds(5)) }

@@ -13,8 +13,9 @@ enum DeclaredContent {
   static let pods: Bytes = "pods"
   private static let jobs: Bytes = "jobs"
 
-  /// Objects of these kinds are not recorded if they contain the text, which shows that a
-  /// controller manages them. Inside a JSON string, its quotes would be escaped.
+  /// Objects of these kinds are not recorded if they contain the marker text, which shows that a
+  /// controller manages them. It cannot occur inside a JSON string, where its quotes would be
+  /// escaped.
   private static let managedMarks: [Bytes: Bytes] = [
     pods: #""controller":true"#, "endpointslices": #""controller":true"#,
     "endpoints": #""endpoints.kubernetes.io/managed-by":"#,

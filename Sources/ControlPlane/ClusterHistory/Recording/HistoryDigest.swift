@@ -1,13 +1,14 @@
 import Base
 import JSON
 
-/// Hashes that tell whether a write has changed what is recorded of an object.
+/// Hashes that detect whether a write has changed the recorded content of an object.
 ///
-/// They have a secret seed in each process, so nobody can hide a change behind a collision.
+/// They use a secret seed in each process, so that a change cannot be hidden behind a collision.
 struct HistoryDigest {
-  /// Equal values mean equal content. This recognizes most status updates without parsing them.
+  /// The hash of the stored text. Equal values mean equal content, so most status updates need no
+  /// parsing.
   let text: Int
-  /// Changes exactly with the content, in whatever order its fields are.
+  /// The hash of the declared content, independent of field order.
   let content: Int
   /// The hash of the `RecordedStatus`.
   let recordedStatus: Int

@@ -91,7 +91,7 @@ extension HistoryLog {
     try append(change, digest: digest)
   }
 
-  /// Managed pods have no history, but it matters who deleted one.
+  /// Records who deleted a managed pod, although such pods otherwise have no history.
   private mutating func recordDeletion(ofManagedPod new: HistoryRecord, _ value: Bytes)
     throws(HistoryError)
   {
@@ -105,7 +105,7 @@ extension HistoryLog {
 }
 
 extension HistoryRecord {
-  /// Whether a client created a pod. It is recorded then, whichever owner it names.
+  /// Whether a client created a pod. Such a pod is recorded, whichever owner it names.
   fileprivate var isPodCreationByUser: Bool {
     guard operation == .create, DeclaredContent.collection(of: key) == DeclaredContent.pods else {
       return false

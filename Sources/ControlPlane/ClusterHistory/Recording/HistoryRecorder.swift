@@ -55,7 +55,7 @@ public struct HistoryRecorder {
   var now: Moment
   var random: PRNG
   var effects: [Effect] = []
-  /// Why nothing is being recorded, after a failure.
+  /// The reason why recording has stopped, after a failure.
   public internal(set) var failure: String?
   private let disk: any Disk
   private let makeKey: (Bytes) -> (any EncryptionKey)?
@@ -150,7 +150,7 @@ public struct HistoryRecorder {
     expiryDue = now.instant + min(settings.retention / 10, .seconds(3600))
   }
 
-  // MARK: - Following the store
+  // MARK: - Watching the store
 
   private mutating func open(_ result: StoreResult) throws(HistoryError) {
     guard case .range(let response) = result, let revision = response.header?.revision else {
@@ -231,7 +231,7 @@ public struct HistoryRecorder {
 
   // MARK: - Effects
 
-  /// Drops what is not committed. The store sends it again after the log is reopened.
+  /// Drops uncommitted records. The store sends them again after the log is reopened.
   mutating func fail(_ reason: String) {
     if reason != failure { warn("cannot record the history; retrying", "reason", reason) }
     (failure, failureCount) = (reason, failureCount + 1)

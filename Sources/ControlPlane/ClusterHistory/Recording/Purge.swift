@@ -1,13 +1,13 @@
 import Base
 import EtcdAPI
 
-/// A request to erase an object's earlier versions. It stays in the store, so that an API server
-/// which is stopped now erases them when it starts.
+/// A request to erase an object's earlier versions. It stays in the store, so that a stopped API
+/// server erases them when it starts.
 struct Purge: Sendable {
   /// The object's key.
   let key: Bytes
   let revision: Int64
-  /// A clause that says who purged the history, and when.
+  /// A clause that states who purged the history, and when.
   let message: String
 
   private static let prefix: Bytes = "/history/purges"

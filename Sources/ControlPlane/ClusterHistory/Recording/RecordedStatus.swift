@@ -23,7 +23,8 @@ struct RecordedStatus: Hashable {
       (isCurrent, isRolledOut) = (pods.isCurrent, pods.isRolledOut)
       values = [[status["currentRevision"] ?? .null, status["updateRevision"] ?? .null]]
     } else if collection.contains(".") {
-      // Counters and times would make a record for every heartbeat of an operator.
+      // Counters and times are excluded, because they would create a record for every heartbeat of
+      // an operator.
       for member in status.members
       where member.value == true
         || member.value.string.map({ WallTime(rfc3339: $0) == nil }) == true

@@ -9,7 +9,7 @@ struct SharedKeys {
   var informer = Informer("/history/")
   var secret: Bytes
   fileprivate(set) var isSecretStored = false
-  /// By the key of the object.
+  /// The purges by object key.
   private(set) var purges: [Bytes: Purge] = [:]
   /// The revision of the last purge that may not have been applied; 0 if there is none.
   var unappliedRevision: Int64 = 0
@@ -71,7 +71,7 @@ extension HistoryRecorder {
     (shared.secret, shared.isSecretStored) = (Bytes(stored.value.array), true)
   }
 
-  /// Stores the key unless another API server is faster. This also restores a deleted key.
+  /// Stores the key unless another API server already has. This also restores a deleted key.
   private mutating func storeSecret() {
     let key = SharedKeys.secretKey
     let request = TxnRequest(

@@ -4,8 +4,8 @@ import Objects
 
 /// The remaining writes and checks of an undo, as the route `undo` returns them.
 ///
-/// Like a reconciler's plan, it follows from the current state. The client sends the writes and
-/// asks again until none are left, so an interrupted undo continues where it stopped.
+/// Like a reconciler's plan, it is derived from the current state. The client sends the writes and
+/// requests a new plan until none are left, so an interrupted undo continues where it stopped.
 public struct UndoPlan: Equatable, Sendable {
   public let id: Int64
   let tag: String
@@ -27,7 +27,7 @@ public struct UndoPlan: Equatable, Sendable {
   var recovering: [String] = []
   /// The predicted effects, if the request has `forecast=true`.
   var forecast = JSONValue.null
-  /// Whether the forecast has a refused write, or a problem for a workload that was ready.
+  /// Whether the forecast has a rejected write, or a problem for a workload that was ready.
   public internal(set) var predictsFailure = false
 
   /// The parameters with which a request gets the next plan of the same undo.
@@ -55,7 +55,7 @@ public struct UndoPlan: Equatable, Sendable {
 }
 
 extension UndoPlan {
-  /// Returns nil for anything but a plan whose steps are all known.
+  /// Fails unless the JSON is a plan whose steps are all recognized.
   public init?(_ json: JSONValue) {
     guard let id = json["id"]?.int64, let tag = json["tag"]?.string,
       let until = json["until"]?.int64

@@ -49,7 +49,7 @@ public struct UndoRun: Sendable {
   private var attempts = 0
   private var deadline: Instant
 
-  /// Admission can refuse a write until a controller has acted, such as on a new quota.
+  /// Admission can reject a write until a controller has acted, for example on a new quota.
   private static let attemptsMax = 6
   private static let ownerUpdatesMax = 3
 
@@ -78,7 +78,7 @@ public struct UndoRun: Sendable {
     case (.failed(let status, let message), let step?):
       failures.append("\(step.title): \(message)")
       isTemporary = isTemporary || Self.isTemporary(status)
-      // Planning again at once keeps the order: pods must get the restored service account.
+      // Replanning immediately preserves the order: pods must get the restored service account.
       let isOutdated = status == 409 && outdated.insert(step.path).inserted
       if isOutdated || status == nil || step.isPrerequisite, !queue.isEmpty {
         failures.append("the objects after it; run the command again to continue")

@@ -5,7 +5,7 @@ import Base
 struct UndoTag {
   /// A checksum of the command and of when it was first planned.
   var id: Int64
-  /// The revision that `--since` meant then.
+  /// The revision that `--since` resolved to at that time.
   var since: Int64
   /// A checksum of the user and the parameters.
   let command: Int64

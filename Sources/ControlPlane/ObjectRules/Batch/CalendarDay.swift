@@ -17,7 +17,8 @@ struct CalendarDay {
 
   /// Finds the first day of a month. Month 13 is the next year's January.
   static func first(ofMonth month: Int64, _ year: Int64) -> CalendarDay {
-    // 400 years have 146,097 days. By that mean one never misses the middle of a month by a week.
+    // 400 years have 146,097 days. An estimate from that average is within a week of the middle of
+    // the month.
     let middle = CalendarDay(number: (year - 1970) * 146_097 / 400 + (month - 1) * 30 + 16)
     return CalendarDay(number: middle.number - Int64(middle.date.day - 1))
   }

@@ -1,11 +1,11 @@
 import Base
 import Objects
 
-/// Schedules are read as the library reads them that Kubernetes uses, with the same complaints
+/// Parses schedules like the library that Kubernetes uses, with the same error messages
 /// (robfig/cron ParseStandard).
 extension CronSchedule {
-  /// Reads five fields or a descriptor such as `@daily`. A leading `TZ=` or `CRON_TZ=`, which only
-  /// old CronJobs have, overrules `zone`.
+  /// Parses five fields or a descriptor such as `@daily`. A leading `TZ=` or `CRON_TZ=`, which only
+  /// old CronJobs have, overrides `zone`.
   public init(_ schedule: String, in zone: ZoneRules = .utc) throws(ParseError) {
     var text = schedule[...]
     var zone = zone
@@ -137,7 +137,7 @@ extension CronSchedule {
     return .every(max(1, nanoseconds / 1_000_000_000))
   }
 
-  /// Says what is wrong with a text that is no duration.
+  /// Returns Go's error message for an invalid duration.
   private static func durationError(_ text: String) -> String {
     func isNumeric(_ character: Character) -> Bool { "0123456789.".contains(character) }
     let subject = "duration \(GoText.quoted(text))"

@@ -3,22 +3,22 @@ import Objects
 
 /// The times at which a CronJob starts a Job.
 ///
-/// A start is every minute at which the zone's clocks show a time that matches. So, as in
-/// Kubernetes, a time that daylight saving skips has no start and one that it repeats has two.
+/// A Job starts at every minute whose local time matches. So, as in Kubernetes, a time that
+/// daylight saving skips has no start, and a time that it repeats has two.
 public struct CronSchedule: Sendable {
   let rule: Rule
   public let zone: ZoneRules
 
   enum Rule {
     case calendar(Fields)
-    /// Each start comes so many seconds, one or more, after the one before.
+    /// A fixed interval in seconds, at least 1.
     case every(Int64)
   }
 
   struct Fields {
     let minutes, hours, days, months, weekdays: Field
 
-    /// Where both the day of the month and the weekday are restricted, either is enough.
+    /// If both the day of the month and the weekday are restricted, matching either is enough.
     func includes(_ day: CalendarDay) -> Bool {
       let date = day.date
       guard months.contains(date.month) else { return false }
@@ -28,22 +28,23 @@ public struct CronSchedule: Sendable {
   }
 
   struct Field {
-    /// Bit n is set where n matches.
+    /// Bit n is set if the value n matches.
     var bits: UInt64 = 0
     var isWildcard = false
 
     func contains(_ number: some BinaryInteger) -> Bool { bits >> number & 1 == 1 }
   }
 
-  /// Says why a text is no schedule, in Kubernetes' words.
+  /// A schedule syntax error, with Kubernetes' message.
   public struct ParseError: Error, Equatable {
     public let text: String
   }
 
-  /// The rarest day, 29 February, comes within eight years. What is not found by then never comes.
+  /// The search limit. The rarest day, 29 February, occurs within eight years.
   private static let horizonSeconds = 8 * 366 * CalendarDay.seconds
 
-  /// Gives the first start after a time; nil for a day that never comes, such as 30 February.
+  /// Returns the first start after a time, or nil for a date that never occurs, such as 30
+  /// February.
   public func next(after time: WallTime) -> WallTime? {
     switch rule {
     case .every(let seconds): return Self.time(Self.seconds(time) + seconds)
@@ -55,8 +56,8 @@ public struct CronSchedule: Sendable {
     }
   }
 
-  /// Gives the last start after `previous` that is due by `now`. It is sought backwards from `now`,
-  /// so the cost does not depend on how many starts were missed.
+  /// Returns the last start after `previous` that is due by `now`. It searches backwards from
+  /// `now`, so the cost does not depend on the number of missed starts.
   public func latest(after previous: WallTime, by now: WallTime) -> WallTime? {
     let (previous, now) = (Self.seconds(previous), Self.seconds(now))
     guard previous < now else { return nil }
@@ -69,13 +70,13 @@ public struct CronSchedule: Sendable {
     }
   }
 
-  /// Leaps over each day, hour or minute that does not match, but never over a change of the
-  /// clocks. `skip` gives the minute at which to go on beyond such a stretch.
+  /// Skips each day, hour or minute that does not match, but never past a clock change. `skip`
+  /// returns the minute at which to continue after a skipped range.
   private func search(
     _ fields: Fields, from start: Int64, within bounds: ClosedRange<Int64>,
     skip: (Range<Int64>) -> Int64
   ) -> WallTime? {
-    // A field of nothing but commas is legal, and would be searched minute by minute.
+    // A field of only commas is valid but matches nothing, and would be searched minute by minute.
     guard fields.minutes.bits != 0, fields.hours.bits != 0 else { return nil }
     var time = start
     var period = zone.period(around: time)
@@ -99,7 +100,7 @@ public struct CronSchedule: Sendable {
     return nil
   }
 
-  /// Nothing was scheduled before 1970.
+  /// Returns seconds since 1970. Earlier times are clamped to 0.
   private static func seconds(_ time: WallTime) -> Int64 { max(0, time.milliseconds / 1000) }
 
   private static func time(_ seconds: Int64) -> WallTime {

@@ -1,8 +1,8 @@
 import Base
 
-/// A set of an Indexed Job's indexes. Its text is `0,2-4`.
+/// A set of an Indexed Job's indexes, written as `0,2-4`.
 public struct JobIndexes: Equatable, Sendable {
-  /// They ascend, none is empty and no two touch.
+  /// The ranges are sorted, non-empty and not adjacent.
   private var ranges: [Range<Int64>] = []
 
   public struct ParseError: Error {
@@ -11,7 +11,7 @@ public struct JobIndexes: Equatable, Sendable {
 
   public init() {}
 
-  /// Reads indexes that ascend and lie below `completions`. Complains in Kubernetes' words.
+  /// Parses ascending indexes below `completions`. Errors have Kubernetes' messages.
   public init(_ text: String, completions: Int64) throws(ParseError) {
     guard !text.isEmpty else { return }
     for interval in text.split(byte: ",", omittingEmptySubsequences: false) {
@@ -29,8 +29,8 @@ public struct JobIndexes: Equatable, Sendable {
     }
   }
 
-  /// Reads what a stored Job says, without the indexes that the Job has shrunk away from. A text
-  /// that makes no sense holds none.
+  /// Parses the indexes of a stored Job, dropping those at or above `completions`. Invalid text
+  /// gives an empty set.
   public init(stored text: String?, completions: Int64) {
     do { try self.init(text ?? "", completions: .max) } catch { self.init() }
     ranges = ranges.map { $0.clamped(to: 0..<max(0, completions)) }.filter { !$0.isEmpty }
@@ -38,7 +38,8 @@ public struct JobIndexes: Equatable, Sendable {
 
   public var count: Int64 { ranges.reduce(0) { $0 + Int64($1.count) } }
 
-  /// Only three or more in a row are written as a range, as Kubernetes does.
+  /// The text form. As in Kubernetes, only three or more consecutive indexes are written as a
+  /// range.
   public var text: String {
     ranges.map { range in
       let (first, last) = (range.lowerBound, range.upperBound - 1)
@@ -58,12 +59,12 @@ public struct JobIndexes: Equatable, Sendable {
 
   public func union(_ other: JobIndexes) -> JobIndexes { adding(ranges: other.ranges) }
 
-  /// Adds indexes in any order. Each must lie below some number of completions.
+  /// Adds indexes in any order. Each must be below some completion count.
   public func adding(_ indexes: [Int64]) -> JobIndexes {
     adding(ranges: indexes.map { $0..<$0 + 1 })
   }
 
-  /// Gives the lowest indexes below `completions` that are not in the set, `count` at most.
+  /// Returns up to `count` of the lowest indexes below `completions` that are not in the set.
   public func firstMissing(_ count: Int, completions: Int64) -> [Int64] {
     var missing: [Int64] = []
     var next: Int64 = 0
@@ -83,7 +84,7 @@ public struct JobIndexes: Equatable, Sendable {
     return sum
   }
 
-  /// The range must not begin before the last one does.
+  /// The range must not start before the last range.
   private mutating func append(_ range: Range<Int64>) {
     guard let last = ranges.last, range.lowerBound <= last.upperBound else {
       return ranges.append(range)

@@ -1,16 +1,17 @@
 public import Base
 import Objects
 
-/// The rules by which the clocks of a time zone differ from UTC, from 2025 on.
+/// The UTC offset rules of a time zone, from 2025 on.
 ///
-/// They are part of the program, so that all servers agree whatever files their hosts have. Times
-/// are seconds since 1970 and offsets are seconds east of UTC; both are whole minutes.
+/// They are built into the program, so that all servers agree regardless of their hosts' files.
+/// Times are seconds since 1970 and offsets are seconds east of UTC; both are multiples of a
+/// minute.
 public struct ZoneRules: Sendable {
   /// The offset before the first change.
   let offset: Int64
-  /// Changes that follow no yearly rule, in their order.
+  /// The changes that follow no yearly rule, in order.
   var changes: [Change] = []
-  /// These repeat after the last of `changes`, in the order of their months.
+  /// The rules that repeat after the last of `changes`, sorted by month.
   var yearly: [Yearly] = []
 
   struct Change {
@@ -25,7 +26,7 @@ public struct ZoneRules: Sendable {
     let week: Int64
     /// 0 is Sunday.
     let weekday: Int64
-    /// Counted from that day's midnight in UTC. It may lie outside the day.
+    /// Seconds from that day's midnight in UTC. It may fall outside the day.
     let second: Int64
     let offset: Int64
 
@@ -52,14 +53,15 @@ public struct ZoneRules: Sendable {
   /// Finds a zone by its name in the IANA database, such as `Europe/Berlin`.
   public static func named(_ name: String) -> ZoneRules? { byName[name[...]] }
 
-  /// Says in the words of Go's time.LoadLocation why there is no such zone; nil where there is.
+  /// Returns the error message of Go's time.LoadLocation for an unknown zone, or nil if the zone
+  /// exists.
   static func validationError(_ name: String) -> String? {
     if name == "Local" || named(name) != nil { return nil }
     let isPath = name.hasPrefix(bytes: "/") || name.hasPrefix("\\") || name.contains(bytes: "..")
     return isPath ? "time: invalid location name" : "unknown time zone \(name)"
   }
 
-  /// Writes a time as the zone's clocks show it: `2026-07-01T12:00:00+02:00`.
+  /// Formats a time in this zone, such as `2026-07-01T12:00:00+02:00`.
   public func rfc3339(_ time: WallTime) -> String {
     let offset = period(around: time.milliseconds / 1000).offset
     let text = time.adding(seconds: offset).rfc3339
@@ -68,7 +70,7 @@ public struct ZoneRules: Sendable {
     return text.dropLast() + (offset < 0 ? "-" : "+") + digits.joined(separator: ":")
   }
 
-  /// Gives the offset at a time, and the stretch around that time in which it does not change.
+  /// Returns the offset at a time, and the surrounding range in which it does not change.
   func period(around time: Int64) -> (times: Range<Int64>, offset: Int64) {
     let year = CalendarDay(containing: time).date.year
     let repeated = (year - 1...year + 1).flatMap { year in yearly.map { $0.change(in: year) } }

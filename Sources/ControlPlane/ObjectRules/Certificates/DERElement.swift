@@ -12,7 +12,7 @@ struct DERElement {
   static let sequence: UInt8 = 0x30
   static let set: UInt8 = 0x31
 
-  /// Reads the members of the one SEQUENCE that the bytes are.
+  /// Parses bytes that contain exactly one SEQUENCE, and returns its members.
   static func sequence(_ bytes: Bytes) throws(Malformed) -> [DERElement] {
     let elements = try list(bytes)
     guard elements.count == 1 else { throw Malformed() }
@@ -36,11 +36,12 @@ struct DERElement {
     var elements: [DERElement] = []
     var rest = bytes
     while !rest.isEmpty {
-      // Requests have no tags of several bytes.
+      // Certificate requests have no multi-byte tags.
       guard rest.count >= 2, rest[0] & 0x1F != 0x1F else { throw Malformed() }
       var (start, length) = (2, Int(rest[1]))
       if length >= 0x80 {
-        // The low bits count the bytes of the length. Two of them bound an element to 64 KiB.
+        // The low bits are the number of length bytes. At most two are allowed, which limits an
+        // element to 64 KiB.
         start += length - 0x80
         guard (3...4).contains(start), start <= rest.count else { throw Malformed() }
         length = rest[2..<start].array.reduce(0) { $0 << 8 | Int($1) }

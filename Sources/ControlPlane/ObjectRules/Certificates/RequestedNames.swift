@@ -1,9 +1,9 @@
 public import Base
 
-/// The names that a certification request (PKCS #10, RFC 2986) asks for.
+/// The names in a certification request (PKCS #10, RFC 2986).
 ///
-/// A certificate is made of these values and the request's key, and of nothing else in the request.
-/// So no name can reach a certificate without having been judged.
+/// A certificate is built only from these values and the request's key. So no name can reach a
+/// certificate without validation.
 public struct RequestedNames: Hashable, Sendable {
   /// One part of the subject.
   public struct Attribute: Hashable, Sendable {
@@ -17,7 +17,7 @@ public struct RequestedNames: Hashable, Sendable {
     public let form: Form
     public let value: Bytes
 
-    /// The raw value is its tag.
+    /// The raw value is the ASN.1 tag.
     public enum Form: UInt8, Sendable {
       case email = 0x81
       case host = 0x82
@@ -26,20 +26,21 @@ public struct RequestedNames: Hashable, Sendable {
     }
   }
 
-  /// The whole request. Its signature has not been checked.
+  /// The complete request. Its signature has not been checked.
   public let der: Bytes
   public private(set) var subject: [Attribute] = []
   public private(set) var alternativeNames: [AlternativeName] = []
-  /// The encoding of exactly the `alternativeNames`; empty where there are none.
+  /// The DER encoding of exactly the `alternativeNames`, or empty if there are none.
   public private(set) var alternativeNamesDER = Bytes()
 
-  /// The user; of several common names the last one counts, as it does in authentication.
+  /// The user name. If there are several common names, the last one counts, as in authentication.
   public var commonName: String { subject.last { $0.number == 3 }?.text ?? "" }
   /// The user's groups.
   public var organizations: [String] { subject.filter { $0.number == 10 }.map(\.text) }
 
   private typealias Malformed = DERElement.Malformed
-  /// CN, serialNumber, C, L, ST, street, O, OU and postalCode: those that Kubernetes keeps.
+  /// CN, serialNumber, C, L, ST, street, O, OU and postalCode: the attributes that Kubernetes
+  /// preserves.
   private static let supportedAttributes: Set<UInt8> = [3, 5, 6, 7, 8, 9, 10, 11, 17]
   /// UTF8String, NumericString, PrintableString, TeletexString and IA5String.
   private static let textTags: Set<UInt8> = [0x0C, 0x12, 0x13, 0x14, 0x16]
@@ -48,7 +49,7 @@ public struct RequestedNames: Hashable, Sendable {
   /// 2.5.29.17
   private static let subjectAltName: [UInt8] = [85, 29, 17]
 
-  /// Reads the first request in a PEM text; nil where there is none or it is malformed.
+  /// Parses the first request in a PEM text. Fails if there is none or it is malformed.
   public init?(pem: Bytes) {
     let lines = pem.text.split(whereSeparator: \.isNewline)
     guard let first = lines.firstIndex(of: "-----BEGIN CERTIFICATE REQUEST-----"),

@@ -2,11 +2,11 @@ public import Base
 public import JSON
 import Objects
 
-/// A CertificateSigningRequest: what it asks for, and what has been decided about it.
+/// A CertificateSigningRequest: its spec, conditions and certificate.
 public struct SigningRequest: Sendable {
   public let spec: JSONValue
   public let conditions: [JSONValue]
-  /// The issued certificate as PEM in Base64; empty until there is one.
+  /// The issued certificate as Base64-encoded PEM, or empty if there is none.
   public let certificate: String
 
   /// The signers that Kubernetes defines.
@@ -16,7 +16,7 @@ public struct SigningRequest: Sendable {
     case nodeServing = "kubernetes.io/kubelet-serving"
   }
 
-  /// The conditions that can never be taken back.
+  /// The conditions that can never be removed.
   public enum Decision: String, CaseIterable, Sendable {
     case approved = "Approved"
     case denied = "Denied"
@@ -30,23 +30,24 @@ public struct SigningRequest: Sendable {
   }
 
   public var signerName: String { spec["signerName"]?.string ?? "" }
-  /// Nil where somebody else is to sign.
+  /// Nil for an external signer.
   public var signer: Signer? { Signer(rawValue: signerName) }
   public var usages: [String] { (spec["usages"]?.array ?? []).compactMap(\.string) }
 
-  /// Parses `spec.request`; nil where it is malformed.
+  /// Parses `spec.request`. Returns nil if it is malformed.
   public func names() -> RequestedNames? {
     spec["request"]?.string.flatMap(Base64.decode).flatMap(RequestedNames.init(pem:))
   }
 
-  /// The condition that states a decision; nil where it has not been taken.
+  /// The true condition for a decision, or nil if there is none.
   public subscript(decision: Decision) -> JSONValue? {
     conditions.first { $0["type"]?.string == decision.rawValue && $0["status"] == "True" }
   }
 }
 
 extension SigningRequest {
-  /// Keeps approval and denial as `old` has them: who may write the status may not decide.
+  /// Preserves the approval and denial conditions of `old`, because permission to write the status
+  /// does not include approval.
   public static func preserveApproval(of old: JSONObject, in object: inout JSONObject) {
     func isApproval(_ condition: JSONValue) -> Bool {
       [.approved, .denied].contains(Decision(rawValue: condition["type"]?.string ?? ""))
@@ -56,7 +57,7 @@ extension SigningRequest {
     object.edit("status") { $0["conditions"] = .array(preserved + sent.filter { !isApproval($0) }) }
   }
 
-  /// Gives conditions the times that their writer left out. Old requests are removed by them.
+  /// Fills in missing condition timestamps, which the cleanup of old requests relies on.
   public static func fillConditionTimes(
     of object: inout JSONObject, after old: JSONObject, at now: WallTime
   ) {

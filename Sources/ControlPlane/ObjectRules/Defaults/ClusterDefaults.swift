@@ -2,9 +2,9 @@ import Base
 import JSON
 import Objects
 
-/// The defaults of the other kinds that depend on other fields.
+/// Defaults that depend on other fields, for the kinds without their own defaults type.
 enum ClusterDefaults {
-  /// What was written as text is kept as bytes; `stringData` is only ever sent.
+  /// Merges `stringData` into `data`. `stringData` is write-only.
   static func secret(_ object: inout JSONObject) {
     DefaultRows.secret.apply(to: &object)
     guard let texts = object["stringData"] else { return }
@@ -137,7 +137,7 @@ enum ClusterDefaults {
     }
   }
 
-  /// One that no Service stands behind is the server's own and always there.
+  /// An APIService without a Service is local and always available.
   static func apiServiceStatus(_ object: inout JSONObject) {
     guard object["spec"]?["service"]?.object == nil else {
       object["status"] = .object(JSONObject())
@@ -154,7 +154,7 @@ enum ClusterDefaults {
     ]
   }
 
-  /// The core group is not written.
+  /// Omits the group if it is the core group.
   static func parentReference(_ object: inout JSONObject) {
     guard object["spec"]?["parentRef"]?["group"]?.string == "" else { return }
     object.edit("spec") { spec in spec.edit("parentRef") { $0["group"] = nil } }

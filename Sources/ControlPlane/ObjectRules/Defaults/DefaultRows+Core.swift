@@ -1,4 +1,4 @@
-/// Of configuration, network, RBAC and what the API server itself is told by.
+/// The constant defaults of the configuration, networking, RBAC and API server kinds.
 extension DefaultRows {
   static let service = DefaultsTree(
     """
@@ -95,7 +95,7 @@ extension DefaultRows {
     spec.limited.lendablePercent = 0
     """)
 
-  /// Of a level that lets requests wait.
+  /// The defaults of a priority level that queues requests.
   static let queuing = DefaultsTree(
     """
     queuing = {}

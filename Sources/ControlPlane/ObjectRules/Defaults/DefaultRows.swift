@@ -1,6 +1,6 @@
 /// The constant defaults. `PodDefaults` has those that depend on other fields.
 enum DefaultRows {
-  /// Of a PodSpec, in pods and in templates.
+  /// The defaults of a PodSpec, in pods and in templates.
   static let podSpec = DefaultsTree(
     """
     restartPolicy = "Always"
@@ -32,7 +32,7 @@ enum DefaultRows {
 
     """ + ["containers", "initContainers", "ephemeralContainers"].map(container).joined())
 
-  /// Only of pods, not of templates; what admission adds is code.
+  /// The defaults of pods only, not of templates. Admission adds more in code.
   static let pod = DefaultsTree(
     """
     spec = {}
@@ -76,7 +76,7 @@ enum DefaultRows {
     spec.progressDeadlineSeconds = 600
     """)
 
-  /// Of a Deployment whose strategy is RollingUpdate.
+  /// The defaults of a Deployment whose strategy is RollingUpdate.
   static let rollingUpdate = DefaultsTree(
     """
     rollingUpdate = {}

@@ -2,9 +2,9 @@ import Base
 import Objects
 public import ReconcilerKit
 
-/// The StorageClass of claims that name none.
+/// The StorageClass of claims that do not specify one.
 public enum DefaultStorageClass {
-  /// The class that every cluster has. k3s calls its own so.
+  /// The class that every cluster has. k3s uses the same name.
   public static let builtIn = "local-path"
   public static let builtInProvisioner = "keelson.dev/local"
   public static let annotation = "storageclass.kubernetes.io/is-default-class"
@@ -19,7 +19,7 @@ public enum DefaultStorageClass {
     func rank(_ meta: ObjectMeta) -> Int64 {
       meta.name == builtIn ? .min : meta.creationTime?.milliseconds ?? 0
     }
-    // The name decides between two that were made in one second.
+    // Ties in creation time are broken by name.
     return marked.min { rank($0) > rank($1) }?.name
   }
 }

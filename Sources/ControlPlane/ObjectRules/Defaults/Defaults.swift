@@ -1,7 +1,7 @@
 public import JSON
 import Objects
 
-/// What the registry adds to an object that does not say it (Kubernetes' defaulting).
+/// The default values that the registry sets for missing fields (Kubernetes' defaulting).
 public enum Defaults {
   public static func pod(_ object: inout JSONObject) {
     DefaultRows.pod.apply(to: &object)
@@ -26,8 +26,7 @@ public enum Defaults {
     template(of: &object)
   }
 
-  /// Changes a member that is an object; false, and nothing is copied, where `body` changes
-  /// nothing.
+  /// Edits a member that is an object. If `body` changes nothing, returns false and copies nothing.
   @discardableResult
   static func edit(
     _ name: String, of object: inout JSONObject, _ body: (inout JSONObject) -> Bool
@@ -38,7 +37,8 @@ public enum Defaults {
   }
 
   static func podSpec(_ spec: inout JSONObject) -> Bool {
-    // Code first: rows then find what it made.
+    // Computed defaults come first, so that the constant defaults apply to the fields that they
+    // add.
     let isChanged = PodDefaults.applyToSpec(&spec)
     return DefaultRows.podSpec.apply(to: &spec) || isChanged
   }
@@ -47,12 +47,12 @@ public enum Defaults {
     edit("spec", of: &object, templateOfSpec)
   }
 
-  /// Of the pods that a spec's template makes.
+  /// Applies the defaults to a spec's pod template.
   static func templateOfSpec(_ spec: inout JSONObject) -> Bool {
     edit("template", of: &spec) { template in edit("spec", of: &template, podSpec) }
   }
 
-  /// NamespaceDefaultLabelName: selectors can then name a namespace.
+  /// Adds the label with which selectors can match a namespace by name (NamespaceDefaultLabelName).
   public static func namespaceLabel(_ object: inout JSONObject) {
     guard let name = object["metadata"]?["name"]?.string,
       object["metadata"]?["labels"]?["kubernetes.io/metadata.name"]?.string != name
@@ -76,7 +76,7 @@ public enum Defaults {
     return true
   }
 
-  /// Nodes report their status when they come; what it lacks is there and empty.
+  /// Fills in the status that a node reports when it registers. Missing fields get empty values.
   static func nodeStatus(_ object: inout JSONObject) {
     object.edit("status") { status in
       for field in ["capacity", "allocatable"] {

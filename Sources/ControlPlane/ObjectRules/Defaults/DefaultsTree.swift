@@ -1,11 +1,11 @@
 import Base
 import JSON
 
-/// Rows of defaults, as a tree that is walked along an object once.
+/// A table of defaults, stored as a tree so that an object is traversed once.
 ///
-/// A row is a path, a sign and a value: `containers[].imagePullPolicy = "Always"`. It counts where
-/// what holds the field is there and the field is absent, null or an empty text. With `~` for the
-/// sign a zero counts as absent too (fields that are no pointers in Kubernetes' types).
+/// A row is a path, an operator and a value: `containers[].imagePullPolicy = "Always"`. It applies
+/// if the field's parent exists and the field is absent, null or an empty string. With the operator
+/// `~`, zero also counts as absent (for fields that are not pointers in Kubernetes' types).
 struct DefaultsTree: Sendable {
   private var entries: [Entry] = []
 
@@ -17,7 +17,7 @@ struct DefaultsTree: Sendable {
     var children = DefaultsTree()
   }
 
-  /// A row that cannot be read is a programmer error.
+  /// An invalid row is a programmer error.
   @inline(never)
   init(_ rows: String) {
     for row in rows.split(byte: "\n") {
@@ -55,7 +55,8 @@ struct DefaultsTree: Sendable {
     }
   }
 
-  /// Adds what is absent; true where something was. An object that has everything is only read.
+  /// Sets the missing fields, and returns whether there were any. An object that needs no defaults
+  /// is not copied.
   @discardableResult
   func apply(to object: inout JSONObject) -> Bool {
     var isChanged = false
@@ -81,7 +82,7 @@ struct DefaultsTree: Sendable {
     return isChanged
   }
 
-  /// The elements of a list with what was absent; nil where nothing was.
+  /// Returns the elements of a list with defaults applied, or nil if none changed.
   private func applied(toEach list: JSONValue?) -> [JSONValue]? {
     guard case .array(let elements)? = list else { return nil }
     var changed: [JSONValue]?

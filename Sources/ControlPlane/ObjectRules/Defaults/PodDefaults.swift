@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// The defaults of pods that depend on other fields. All give true where they changed something.
+/// The pod defaults that depend on other fields. Each function returns whether it changed anything.
 enum PodDefaults {
   private static let containerLists = ["initContainers", "containers"]
 
@@ -19,7 +19,7 @@ enum PodDefaults {
     return syncServiceAccountFields(&spec) || isChanged
   }
 
-  /// The old name of the field and the new one say the same.
+  /// Keeps `serviceAccountName` and the deprecated `serviceAccount` equal.
   private static func syncServiceAccountFields(_ spec: inout JSONObject) -> Bool {
     let new = spec["serviceAccountName"]?.string ?? ""
     let old = spec["serviceAccount"]?.string ?? ""
@@ -45,8 +45,8 @@ enum PodDefaults {
     return Defaults.edit("requests", of: &resources, Quantities.canonicalize) || limits
   }
 
-  /// What may change under its name is pulled always: `:latest`, said or meant. A digest without a
-  /// tag never changes.
+  /// Returns `Always` for the tag `latest`, explicit or implied, because that image may change. A
+  /// digest without a tag never changes.
   static func pullPolicy(of image: String) -> String {
     guard !image.isEmpty else { return "IfNotPresent" }
     let parts = image.split(byte: "@", maxSplits: 1, omittingEmptySubsequences: false)
@@ -100,7 +100,7 @@ enum PodDefaults {
     }
   }
 
-  /// Who names a limit asks for as much, unless it says otherwise.
+  /// A resource with a limit but no request gets the limit as its request.
   private static func requestsFromLimits(_ resources: inout JSONObject) -> Bool {
     guard case .object(let limits)? = resources["limits"] else { return false }
     let requests = resources["requests"]?.object ?? JSONObject()
@@ -120,7 +120,7 @@ enum PodDefaults {
 
   // MARK: - Status
 
-  /// A new pod waits, and says what for where that is known.
+  /// Returns the status of a new pod: Pending, with a condition if it has scheduling gates.
   static func newStatus(of pod: JSONObject) -> JSONObject {
     var status = JSONObject([JSONObject.Member(name: "phase", value: "Pending")])
     if !(pod["spec"]?["schedulingGates"]?.array ?? []).isEmpty {
@@ -157,7 +157,7 @@ enum PodDefaults {
     return hasAny ? (isGuaranteed ? "Guaranteed" : "Burstable") : "BestEffort"
   }
 
-  /// Nothing asked for and zero are the same.
+  /// Returns a positive quantity, or nil. Zero is the same as unset.
   private static func amount(_ value: JSONValue?) -> Quantity? {
     guard let quantity = Quantity(json: value), !quantity.isZero, !quantity.isNegative else {
       return nil

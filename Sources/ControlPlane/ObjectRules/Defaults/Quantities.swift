@@ -1,10 +1,10 @@
 import JSON
 import Objects
 
-/// Amounts in their canonical form, so that two objects that want the same say the same.
+/// Converts quantities to their canonical form, so that equal amounts have equal text.
 enum Quantities {
-  /// Every amount of a map, rounded up to thousandths (SetDefaults_ResourceList); true where one
-  /// was written otherwise.
+  /// Canonicalizes every quantity in a map, rounded up to thousandths (SetDefaults_ResourceList).
+  /// Returns whether any changed.
   static func canonicalize(_ amounts: inout JSONObject) -> Bool {
     var isChanged = false
     for member in amounts.members {
@@ -17,7 +17,7 @@ enum Quantities {
     return isChanged
   }
 
-  /// One amount.
+  /// Canonicalizes one quantity. Returns whether it changed.
   static func canonicalize(_ name: String, of parent: inout JSONObject) -> Bool {
     guard let value = parent[name], let quantity = Quantity(json: value),
       value.string != quantity.description

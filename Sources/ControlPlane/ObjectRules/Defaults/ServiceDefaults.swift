@@ -2,8 +2,8 @@ import Base
 import JSON
 import Objects
 
-/// The defaults of Services that depend on other fields, and what becomes of those that a change of
-/// type leaves behind (SetDefaults_Service, registry/core/service).
+/// The Service defaults that depend on other fields, and the cleanup of fields after a type change
+/// (SetDefaults_Service, registry/core/service).
 enum ServiceDefaults {
   static func apply(to object: inout JSONObject) {
     DefaultRows.service.apply(to: &object)
@@ -20,8 +20,8 @@ enum ServiceDefaults {
     object.edit("spec") { listAddresses(of: &$0, allocated: []) }
   }
 
-  /// Fills `clusterIPs` for a client that knows only `clusterIP`. This is no default, because an
-  /// update that leaves the list out must not lose the second address.
+  /// Fills `clusterIPs` for a client that knows only `clusterIP`. This is not a default, because an
+  /// update that omits the list must not lose the second address.
   private static func listAddresses(of spec: inout JSONObject, allocated: [String]) {
     guard let address = spec["clusterIP"]?.string, !address.isEmpty,
       ServiceSpecFields(spec).addresses.isEmpty
@@ -67,8 +67,8 @@ enum ServiceDefaults {
 
   // MARK: - Updates
 
-  /// What an update leaves out is kept, and what the new type has no use for goes
-  /// (patchAllocatedValues, dropTypeDependentFields, NormalizeClusterIPs).
+  /// Preserves allocated values that an update omits, and drops fields that the new type does not
+  /// use (patchAllocatedValues, dropTypeDependentFields, NormalizeClusterIPs).
   static func beforeUpdate(_ object: inout JSONObject, _ old: JSONObject) {
     let before = ServiceSpecFields(old["spec"]?.object ?? JSONObject())
     object.edit("spec") { spec in
@@ -77,7 +77,7 @@ enum ServiceDefaults {
       preserveNodePorts(of: &spec, before)
       dropUnused(of: &spec, before)
     }
-    // Else the proxies would serve the old addresses again when the type comes back.
+    // Otherwise the proxies would serve the old addresses again if the type is changed back.
     if object["spec"]?["type"] != "LoadBalancer", object["status"]?["loadBalancer"] != nil {
       object.edit("status") { $0["loadBalancer"] = [:] }
     }
@@ -116,7 +116,7 @@ enum ServiceDefaults {
     }
   }
 
-  /// A port keeps its node port while its name stays, whatever else changes.
+  /// A port keeps its node port as long as its name is unchanged.
   private static func preserveNodePorts(of spec: inout JSONObject, _ before: ServiceSpecFields) {
     let current = ServiceSpecFields(spec)
     if before.needsHealthPort, current.needsHealthPort,
@@ -160,7 +160,8 @@ enum ServiceDefaults {
     guard hadPorts, current.type == "ClusterIP" || current.type == "ExternalName",
       case .array(let ports)? = spec["ports"]
     else { return }
-    // Ports that come or go with the type are no objection; a node port that was not there is.
+    // Adding or removing ports does not prevent dropping the node ports, but a newly specified node
+    // port does.
     let known = Set(before.ports.compactMap { $0["nodePort"]?.int64 }).union([0])
     guard ports.allSatisfy({ known.contains($0["nodePort"]?.int64 ?? 0) }) else { return }
     spec["ports"] = .array(

@@ -3,7 +3,7 @@ public import JSON
 import Objects
 public import ReconcilerKit
 
-/// Rows of storage.
+/// The constant defaults of the storage kinds.
 extension DefaultRows {
   static let persistentVolumeClaim = DefaultsTree(
     """
@@ -48,7 +48,7 @@ extension DefaultRows {
     """)
 }
 
-/// The defaults of storage that depend on other fields.
+/// The storage defaults that depend on other fields.
 extension Defaults {
   static func persistentVolumeClaim(_ object: inout JSONObject) {
     DefaultRows.persistentVolumeClaim.apply(to: &object)
@@ -104,9 +104,10 @@ extension Defaults {
   }
 }
 
-/// What is given to new storage only.
+/// Admission of new storage objects.
 extension BuiltInAdmission {
-  /// A new claim that names no class, not even an empty one, gets the default class.
+  /// Sets the default class on a new claim that specifies no class. An empty class counts as
+  /// specified.
   static func setDefaultStorageClass(_ claim: inout JSONObject, _ view: ClusterView) -> Rejection? {
     let annotation = "storage-class"
     let named = claim["metadata"]?["annotations"]?["volume.beta.kubernetes.io/\(annotation)"]
@@ -119,7 +120,8 @@ extension BuiltInAdmission {
     return nil
   }
 
-  /// Of new claims and volumes: they stay while something uses them (StorageObjectInUseProtection).
+  /// Adds the finalizer that keeps a claim or a volume while it is in use
+  /// (StorageObjectInUseProtection).
   static func addProtectionFinalizer(_ object: inout JSONObject, by finalizer: String) -> Rejection?
   {
     object.edit("metadata") { meta in
@@ -132,9 +134,9 @@ extension BuiltInAdmission {
   }
 }
 
-/// Admission of claims that want more (plugin PersistentVolumeClaimResize).
+/// Admission of claim expansion (plugin PersistentVolumeClaimResize).
 public enum ClaimResizeAdmission {
-  /// Why a claim may not grow; nil for one that may, or does not want to.
+  /// Returns why a claim may not be expanded, or nil if it may be or its size does not increase.
   public static func rejectionReason(
     _ claim: JSONObject, replacing old: JSONObject, in view: ClusterView
   ) -> String? {

@@ -2,7 +2,7 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Rows of what runs, beside Deployments and ReplicaSets.
+/// The constant defaults of the workload kinds other than Deployments and ReplicaSets.
 extension DefaultRows {
   private static let template = """
     spec.template = {}
@@ -95,7 +95,7 @@ extension DefaultRows {
     """)
 }
 
-/// The defaults of what runs that depend on other fields.
+/// The workload defaults that depend on other fields.
 extension Defaults {
   static func daemonSet(_ object: inout JSONObject) {
     DefaultRows.daemonSet.apply(to: &object)
@@ -123,7 +123,7 @@ extension Defaults {
     }
   }
 
-  /// A controller selects what its template's labels say, and bears them itself.
+  /// A ReplicationController's selector and labels default to its template's labels.
   static func replicationController(_ object: inout JSONObject) {
     DefaultRows.replicationController.apply(to: &object)
     let labels = object["spec"]?["template"]?["metadata"]?["labels"]
@@ -154,7 +154,7 @@ extension Defaults {
     template(of: &object)
   }
 
-  /// One pod, unless it is said how many or how many at once.
+  /// Sets the default counts. Without `completions` and `parallelism`, a Job runs one pod.
   private static func jobCounts(_ spec: inout JSONObject) {
     if spec["parallelism"]?.int64 == nil {
       if spec["completions"]?.int64 == nil { spec["completions"] = 1 }
@@ -218,7 +218,7 @@ extension Defaults {
       name: "policies", value: [["type": "Percent", "value": 100, "periodSeconds": 15]]),
   ])
 
-  /// Rules that say something have the rest by default.
+  /// Fills in the missing fields of the scaling rules for one direction.
   private static func rules(
     _ field: String, of behavior: inout JSONObject, _ defaults: JSONObject
   ) -> Bool {
@@ -232,11 +232,11 @@ extension Defaults {
   }
 }
 
-/// What is given to new objects only.
+/// Admission of workloads.
 extension BuiltInAdmission {
   private static let templateGeneration = "deprecated.daemonset.template.generation"
 
-  /// Of a new daemon set: which template its pods are of, as clients before apps/v1 ask for it.
+  /// Sets the template generation annotation of a new DaemonSet, which clients before apps/v1 read.
   static func admitNewDaemonSet(_ object: inout JSONObject) -> Rejection? {
     object.edit("metadata") { meta in
       meta.edit("annotations") { $0[templateGeneration] = "1" }
@@ -244,7 +244,7 @@ extension BuiltInAdmission {
     return nil
   }
 
-  /// Another template has the next number.
+  /// Increments the template generation if the template has changed.
   static func admitDaemonSetUpdate(_ object: inout JSONObject, _ old: JSONObject) {
     let path = old["metadata"]?["annotations"]?[templateGeneration]?.string
     let number = path.flatMap { Int64($0) } ?? 1
@@ -255,7 +255,8 @@ extension BuiltInAdmission {
     }
   }
 
-  /// Of a new job: it selects its pods by its uid, unless its writer takes care of it.
+  /// Generates a new Job's selector and template labels from its UID, unless `manualSelector` is
+  /// set.
   static func generateJobSelector(_ job: inout JSONObject) {
     let uid = job["metadata"]?["uid"] ?? ""
     let name = job["metadata"]?["name"] ?? ""
@@ -276,7 +277,7 @@ extension BuiltInAdmission {
         }
       }
     }
-    // A name that makes no label is refused for its template.
+    // A name that is too long for a label is rejected by the template's validation.
     let labels = job["spec"]?["template"]?["metadata"]?["labels"]
     if let labels, labels.object?.isEmpty == false, (name.string ?? "").utf8.count <= 63,
       job["metadata"]?["labels"]?.object?.isEmpty ?? true

@@ -5,11 +5,11 @@ public import ReconcilerKit
 /// The annotations of an Ingress or its Service that were written for other controllers.
 public struct IngressAnnotations {
   public let nginx: NginxAnnotations
-  /// Whether one of them forbids plain HTTP.
+  /// Whether any annotation forbids plain HTTP.
   public private(set) var requiresHTTPS = false
-  /// The names of those that have no effect and do not restrict access.
+  /// The annotations that have no effect and do not restrict access.
   public private(set) var ignored: [String] = []
-  /// The names of those that may restrict access and that Keelson cannot enforce.
+  /// The annotations that may restrict access and that Keelson cannot enforce.
   private var unenforced: [String] = []
 
   private static let domains = [
@@ -18,7 +18,8 @@ public struct IngressAnnotations {
     "ingress.pomerium.io", "haproxy.router.openshift.io", "higress.io", "zalando.org",
     "ingress.cilium.io", "ingress.appscode.com", "bunkerweb.io", "k8s.ngrok.com",
   ]
-  /// Parts of names that restrict access. Snippets, middlewares and plugins can contain any rule.
+  /// Substrings of the names of annotations that restrict access. Snippets, middlewares and plugins
+  /// can contain any rule.
   private static let restrictingKeywords = [
     "auth", "jwt", "oidc", "whitelist", "allowlist", "allow-list", "allowed_", "blacklist",
     "blocklist", "denylist", "deny-list", "source-range", "cidrs", "security-group", "client-ca",

@@ -3,12 +3,12 @@ public import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Tells which Ingresses are Keelson's to serve: those of a class that names its controller.
+/// Determines which Ingresses Keelson serves: those whose class names its controller.
 public enum IngressClasses {
   public static let controller = "keelson.dev/ingress"
-  /// `keelson up --ingress` makes the class of this name.
+  /// The name of the class that `keelson up --ingress` creates.
   public static let builtIn = "keelson"
-  /// This annotation of a class chooses its nodes by their labels.
+  /// The class annotation that selects its nodes by label.
   public static let nodeSelector = "keelson.dev/node-selector"
   public static let defaultClassAnnotation = "ingressclass.kubernetes.io/is-default-class"
 
@@ -47,7 +47,8 @@ public enum IngressClasses {
       ?? ingress["spec"]?["ingressClassName"]?.string
   }
 
-  /// An Ingress that is older than the default class names none, and belongs to it all the same.
+  /// Returns the class of an Ingress. One that names no class, because it predates the default
+  /// class, still belongs to the default class.
   public static func find(for ingress: JSONObject, in view: ClusterView) -> StoredObject? {
     if let name = name(in: ingress) { return view[ObjectKey(kind, name: name)] }
     return view.objects(kind).filter { $0.meta.annotations[defaultClassAnnotation] == "true" }

@@ -3,8 +3,8 @@ public import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Admission by the LimitRanges of a namespace (plugin LimitRanger): what pods ask for where they
-/// do not say, and the bounds of what they may.
+/// Admission by the LimitRanges of a namespace (plugin LimitRanger): default requests and limits
+/// for pods, and their allowed ranges.
 public enum LimitRanges {
   private static func limits(
     of type: String, in namespace: String, _ view: ClusterView
@@ -17,13 +17,13 @@ public enum LimitRanges {
 
   // MARK: - Defaults
 
-  /// Gives each container of a new pod what it does not say.
+  /// Sets the default requests and limits on each container of a new pod.
   static func applyDefaults(_ pod: inout JSONObject, in view: ClusterView) {
     let namespace = pod["metadata"]?["namespace"]?.string ?? ""
     let limits = limits(of: "Container", in: namespace, view)
     guard !limits.isEmpty else { return }
     var notes: [String] = []
-    // The notes become an annotation. Validation refuses the pod long before they reach this size.
+    // The notes become an annotation. Validation rejects the pod long before they reach this size.
     var bytesLeft = 512 << 10
     for limit in limits {
       for (list, prefix) in [("containers", "container"), ("initContainers", "init container")] {
@@ -49,7 +49,7 @@ public enum LimitRanges {
     }
   }
 
-  /// Says what it set, as the annotation has it.
+  /// Sets the defaults on one container, and returns descriptions of them for the annotation.
   private static func applyDefaults(
     _ container: inout JSONObject, _ limit: JSONObject, _ prefix: String
   ) -> [String] {
@@ -74,7 +74,7 @@ public enum LimitRanges {
 
   // MARK: - Bounds
 
-  /// Why a new pod, or a claim, is outside the bounds; nil where it is within.
+  /// Returns why a new pod or a claim violates the limits, or nil if it does not.
   public static func violation(
     about object: JSONObject, of kind: Kind, in view: ClusterView
   ) -> String? {
@@ -170,7 +170,7 @@ public enum LimitRanges {
     return ["\(rule), but provided ratio is \(sixDigits(provided))"]
   }
 
-  /// Go's `%f`, for what is below ten million millions; above, whole.
+  /// Formats a value like Go's `%f`. Values of 1e13 or more are formatted as `+Inf`.
   private static func sixDigits(_ value: Double) -> String {
     guard value.isFinite, value < 1e13 else { return "+Inf" }
     let millionths = UInt64((value * 1_000_000).rounded(.toNearestOrEven))

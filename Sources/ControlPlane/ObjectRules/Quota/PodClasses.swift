@@ -4,7 +4,7 @@ import ReconcilerKit
 
 /// Admission of new pods by the classes that they name (plugins Priority and RuntimeClass).
 public enum PodClasses {
-  /// The classes that every cluster has, also before they are kept.
+  /// The built-in priority classes, which are valid even before they are stored.
   public static let system: [(name: String, value: Int64, description: String)] = [
     (
       "system-cluster-critical", 2_000_000_000,
@@ -19,7 +19,7 @@ public enum PodClasses {
 
   // MARK: - Priority
 
-  /// Sets the pod's priority, and whether others make room for it, by its class or the default one.
+  /// Sets the pod's priority and preemption policy from its class or the default class.
   static func setPriority(_ pod: inout JSONObject, in view: ClusterView) -> Rejection? {
     let podName = pod["metadata"]?["name"]?.string ?? ""
     let spec = pod["spec"]?.object ?? JSONObject()
@@ -61,7 +61,8 @@ public enum PodClasses {
     return nil
   }
 
-  /// Of several the one with the lowest value (getDefaultPriorityClass).
+  /// Returns the default class. If there are several, the one with the lowest value applies
+  /// (getDefaultPriorityClass).
   private static func defaultClass(in view: ClusterView) -> StoredObject? {
     view.objects(.priorityClass).filter { $0.json["globalDefault"]?.bool == true }
       .min { ($0.json["value"]?.int64 ?? 0) < ($1.json["value"]?.int64 ?? 0) }
@@ -69,7 +70,7 @@ public enum PodClasses {
 
   // MARK: - RuntimeClass
 
-  /// What the class adds: its overhead, and the nodes that have its handler.
+  /// Applies the pod's RuntimeClass: its overhead, node selector and tolerations.
   static func setRuntime(_ pod: inout JSONObject, in view: ClusterView) -> Rejection? {
     let podName = pod["metadata"]?["name"]?.string ?? ""
     func rejection(_ reason: String) -> Rejection {

@@ -3,13 +3,13 @@ import Objects
 import ReconcilerKit
 import Schemas
 
-/// One ResourceQuota, read for a decision.
+/// A parsed ResourceQuota.
 struct Quota {
   let object: StoredObject
   let name: String
-  /// What its spec says now.
+  /// The limits in the spec.
   let hard: ResourceSums
-  /// What holds: the spec's, once what there is has been counted.
+  /// The enforced limits, from the status. They equal the spec's once usage has been counted.
   let enforced: ResourceSums
   let used: ResourceSums
   private let scopes: [String]
@@ -25,27 +25,28 @@ struct Quota {
     selectors = object.json["spec"]?["scopeSelector"]?["matchExpressions"]?.array ?? []
   }
 
-  /// In the order of their names.
+  /// Returns the quotas of a namespace, sorted by name.
   static func all(in namespace: String, _ view: ClusterView) -> [Quota] {
     view.objects(.resourceQuota, in: namespace).map(Quota.init)
   }
 
-  /// The resources that objects of a kind can use.
+  /// Returns the limited resources that objects of a kind can use.
   func names(of kind: Kind) -> [String] {
     hard.names.filter { QuotaUsage.canUse(kind, $0) }
   }
 
-  /// The status says all of what is limited and used.
+  /// Whether the status already has the spec's limits and this usage.
   func isStatusCurrent(_ used: ResourceSums) -> Bool { enforced == hard && self.used == used }
 
-  /// It limits something that the object can use, and the object is within all of its scopes.
+  /// Whether the quota applies to the object: it limits a resource that the object can use, and all
+  /// of its scopes match.
   func limits(_ json: JSONObject, _ kind: Kind) -> Bool {
     guard !names(of: kind).isEmpty else { return false }
     return scopes.allSatisfy { Self.isWithin($0, json, kind) }
       && selectors.allSatisfy { Self.isSelected(by: $0, json, kind) }
   }
 
-  /// Only pods and claims are in any scope.
+  /// Whether the object is in a scope. Only pods and claims can be.
   private static func isWithin(_ scope: String, _ json: JSONObject, _ kind: Kind) -> Bool {
     if let names = classNames(for: scope, json, kind) { return !names.isEmpty }
     guard kind == .pod else { return false }
@@ -82,7 +83,7 @@ struct Quota {
     PodDefaults.qosClass(of: json["spec"]?.object ?? JSONObject())
   }
 
-  /// Its affinity minds pods of other namespaces.
+  /// Whether the affinity refers to pods in other namespaces.
   private static func hasCrossNamespaceAffinity(_ affinity: JSONValue?) -> Bool {
     func isCrossNamespace(_ term: JSONValue?) -> Bool {
       term?["namespaceSelector"]?.object != nil || term?["namespaces"]?.array?.isEmpty == false
@@ -113,14 +114,14 @@ struct Quota {
 
   // MARK: - Counting
 
-  /// Kinds of which the quota limits something.
+  /// Returns the kinds that can use any of these resources.
   static func kinds(limitedBy names: [String], among kinds: [Kind] = Kind.all) -> [Kind] {
     kinds.filter { kind in
       QuotaUsage.counts(kind) && names.contains { QuotaUsage.canUse(kind, $0) }
     }
   }
 
-  /// What the objects of a kind use of it, by the view.
+  /// Returns the quota usage of the view's objects of one kind.
   func usage(of kind: Kind, in view: ClusterView) -> ResourceSums {
     var sums = ResourceSums()
     let names = Set(names(of: kind))
@@ -131,7 +132,7 @@ struct Quota {
     return sums
   }
 
-  /// What all objects of the view use of it; each limited resource is there.
+  /// Returns the quota usage of all objects in the view, with an entry for each limited resource.
   func usage(in view: ClusterView) -> ResourceSums {
     var sums = ResourceSums()
     for name in hard.names { sums[name] = Quantity(0) }

@@ -5,14 +5,14 @@ public import ReconcilerKit
 
 /// Admission by the quotas of a namespace (plugin ResourceQuota).
 ///
-/// The usage of every quota that limits the object is raised in the Txn that makes or changes it,
-/// with a compare of each: two writers cannot both take the last of one, whatever other quotas
-/// limit what they write. This is the one place where a revision changes several objects of a
-/// collection: a watch that resumes at such a revision is told all of them again (`ChangeWindow`).
+/// The Txn that creates or updates an object also increases the usage of every quota that applies,
+/// and compares each of them. So two writers cannot both use the last of a quota, whichever other
+/// quotas apply to them. This is the only case in which one revision changes several objects of a
+/// collection; a watch that resumes at such a revision receives all of them again (`ChangeWindow`).
 public struct QuotaAdmission {
   let kind: Kind
   let object: JSONObject
-  /// What it replaces; nil for a new object.
+  /// The previous version, or nil for a new object.
   let old: JSONObject?
   let view: ClusterView
 
@@ -22,10 +22,11 @@ public struct QuotaAdmission {
 
   private var name: String { object["metadata"]?["name"]?.string ?? "" }
 
-  /// Quotas that one Txn can charge beside what else it writes: etcd allows 128 operations.
+  /// The maximum number of quotas that one Txn can charge besides its other writes. etcd allows 128
+  /// operations.
   private static let chargesMax = 64
 
-  /// Kinds whose changes can use more.
+  /// Whether an update of this kind can increase quota usage.
   public static func chargesUpdates(of kind: Kind) -> Bool {
     kind == .service || kind == .persistentVolumeClaim || kind == .pod
   }
@@ -90,11 +91,11 @@ public struct QuotaAdmission {
     return rebased
   }
 
-  /// Only what grows can be too much.
+  /// Throws if the requested usage exceeds a limit. Only increases are checked.
   private func check(
     _ requested: ResourceSums, _ used: ResourceSums, _ quota: Quota
   ) throws(Rejection) {
-    // What is not counted yet is not limited, as in Kubernetes.
+    // As in Kubernetes, a resource is not limited until its usage has been counted.
     let exceeded = requested.names.filter { name in
       guard let more = requested[name], !more.isNegative, let hard = quota.enforced[name] else {
         return false
@@ -114,13 +115,14 @@ public struct QuotaAdmission {
     .forbidden(kind, name: name, reason: reason)
   }
 
-  // MARK: - What must be said
+  // MARK: - Required requests and limits
 
   private static let requiredResources: Set<String> = [
     "cpu", "memory", "requests.cpu", "requests.memory", "limits.cpu", "limits.memory",
   ]
 
-  /// `cpu for: c; memory for: c,d`: what a quota limits must be said by each container.
+  /// Lists the containers that do not specify a resource that the quota limits, such as `cpu for:
+  /// c; memory for: c,d`.
   private func unspecified(by quota: Quota) -> String? {
     guard kind == .pod else { return nil }
     let needed = quota.enforced.names.filter(Self.requiredResources.contains)

@@ -2,10 +2,10 @@ public import JSON
 public import Objects
 public import ReconcilerKit
 
-/// What the reconciler of quotas asks of one.
+/// The quota calculations that the quota reconciler uses.
 public enum QuotaCount {
-  /// The quota with what the objects of the view use of it; nil where its status says so already.
-  /// The view must hold every kind that quotas count, up to the quota's revision.
+  /// Returns the quota with its current usage in the status, or nil if the status is up to date.
+  /// The view must contain every counted kind, up to the quota's revision.
   public static func recalculated(_ quota: StoredObject, in view: ClusterView) -> JSONObject? {
     let parsed = Quota(quota)
     let used = parsed.usage(in: view)
@@ -18,17 +18,17 @@ public enum QuotaCount {
     return json
   }
 
-  /// The status tells of what the spec limits now.
+  /// Whether the status has the same limits as the spec.
   public static func isEnforced(_ quota: StoredObject) -> Bool {
     let parsed = Quota(quota)
     return parsed.enforced == parsed.hard
   }
 
-  /// An object of the kind can use something of the quota.
+  /// Whether objects of the kind can use a resource that the quota limits.
   public static func applies(_ quota: StoredObject, _ kind: Kind) -> Bool {
     !Quota(quota).names(of: kind).isEmpty
   }
 
-  /// The kinds that quotas count.
+  /// Whether quotas count objects of this kind.
   public static func counts(_ kind: Kind) -> Bool { QuotaUsage.counts(kind) }
 }

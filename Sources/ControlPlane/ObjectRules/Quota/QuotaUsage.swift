@@ -1,20 +1,20 @@
 import JSON
 import Objects
 
-/// What one object uses of a quota (pkg/quota/v1 evaluators).
+/// Computes the quota usage of one object (pkg/quota/v1 evaluators).
 enum QuotaUsage {
-  /// Kinds that quotas knew by a name of their own before there was `count/`.
+  /// The kinds that have a legacy quota name from before `count/`.
   private static let namedKinds: Set<String> = [
     "configmaps", "persistentvolumeclaims", "replicationcontrollers", "resourcequotas", "secrets",
     "services",
   ]
 
-  /// What counts objects of a kind whatever they are: `count/deployments.apps`.
+  /// Returns the name of the object count resource for a kind, such as `count/deployments.apps`.
   static func count(of kind: Kind) -> String {
     kind.group.isEmpty ? "count/\(kind.plural)" : "count/\(kind.plural).\(kind.group)"
   }
 
-  /// Nothing counts events: they go by themselves.
+  /// Whether quotas count this kind. Events are not counted, because they expire.
   static func counts(_ kind: Kind) -> Bool { kind.isNamespaced && kind != .event }
 
   static func of(_ object: JSONObject, _ kind: Kind) -> ResourceSums {
@@ -32,7 +32,7 @@ enum QuotaUsage {
     return sums
   }
 
-  /// A pod that has ended uses nothing but its name.
+  /// Adds a pod's usage. A terminated pod counts only as an object.
   private static func addPod(_ object: JSONObject, to sums: inout ResourceSums) {
     let phase = object["status"]?["phase"]?.string
     guard phase != "Succeeded", phase != "Failed" else { return }
@@ -79,7 +79,7 @@ enum QuotaUsage {
 
   private static let devicesSuffix = ".deviceclass.resource.k8s.io/devices"
 
-  /// Counts the most devices of each class that the claim can get.
+  /// Adds the maximum number of devices of each class that the claim can get.
   private static func addDevices(_ object: JSONObject, to sums: inout ResourceSums) {
     for request in ResourceV1.ResourceClaim(object).spec.devices.requests {
       var most = ResourceSums()
@@ -95,14 +95,14 @@ enum QuotaUsage {
     }
   }
 
-  // MARK: - Which names concern a kind
+  // MARK: - Resources by kind
 
   private static let podNames: Set<String> = [
     "pods", "cpu", "memory", "ephemeral-storage", "requests.cpu", "requests.memory",
     "requests.ephemeral-storage", "limits.cpu", "limits.memory", "limits.ephemeral-storage",
   ]
 
-  /// A quota's resource that objects of the kind can use.
+  /// Whether objects of the kind can use this quota resource.
   static func canUse(_ kind: Kind, _ name: String) -> Bool {
     if name == count(of: kind) { return true }
     switch kind {

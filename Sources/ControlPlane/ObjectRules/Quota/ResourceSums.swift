@@ -2,13 +2,13 @@ import Base
 import JSON
 import Objects
 
-/// Amounts by the names of their resources, exact (core/v1 ResourceList).
+/// Exact quantities by resource name (core/v1 ResourceList).
 struct ResourceSums: Equatable, Sendable {
   private(set) var amounts: [String: Quantity] = [:]
 
   init() {}
 
-  /// What is no quantity counts as absent.
+  /// Invalid quantities are ignored.
   init(_ list: JSONValue?) {
     for member in list?.object?.members ?? [] {
       if let quantity = Quantity(json: member.value) { amounts[member.name] = quantity }
@@ -20,10 +20,11 @@ struct ResourceSums: Equatable, Sendable {
     set { amounts[name] = newValue }
   }
 
-  /// In the order of their bytes.
+  /// The resource names in byte order.
   var names: [String] { amounts.keys.sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) } }
 
-  /// A sum that does not fit stays as it was: it is beyond every limit already.
+  /// Adds the amounts. On overflow an amount is left unchanged, because it already exceeds every
+  /// limit.
   mutating func add(_ other: ResourceSums) {
     for name in other.names {
       guard let more = other[name] else { continue }
@@ -39,7 +40,7 @@ struct ResourceSums: Equatable, Sendable {
     }
   }
 
-  /// The larger one of each.
+  /// Sets each amount to the larger of the two.
   mutating func raise(to other: ResourceSums) {
     for name in other.names {
       guard let amount = other[name] else { continue }
@@ -53,12 +54,12 @@ struct ResourceSums: Equatable, Sendable {
     return sums
   }
 
-  /// `cpu=1,pods=2`
+  /// The amounts as text, such as `cpu=1,pods=2`.
   var text: String {
     names.map { "\($0)=\(amounts[$0] ?? .zero)" }.joined(separator: ",")
   }
 
-  /// A ResourceList in the order of its names.
+  /// The amounts as a ResourceList, sorted by name.
   var json: JSONValue {
     .object(
       JSONObject(
@@ -66,8 +67,8 @@ struct ResourceSums: Equatable, Sendable {
   }
 }
 
-/// What a pod's containers ask for together (component-helpers resource.PodRequests, PodLimits):
-/// init containers run before the others, one at a time; those that restart always go on beside.
+/// The total requests and limits of a pod (component-helpers resource.PodRequests, PodLimits). Init
+/// containers run one at a time before the others, except for sidecars, which keep running.
 struct PodSums {
   let requests: ResourceSums
   let limits: ResourceSums
@@ -92,7 +93,7 @@ struct PodSums {
     let podResources = ResourceSums(spec?["resources"]?[field])
     for name in podLevel where podResources[name] != nil { sum[name] = podResources[name] }
     let overhead = ResourceSums(spec?["overhead"])
-    // What has no limit is not limited by its overhead either.
+    // Overhead is not added to a resource that has no limit.
     sum.add(field == "limits" ? overhead.filtered { sum[$0] != nil } : overhead)
     return sum
   }

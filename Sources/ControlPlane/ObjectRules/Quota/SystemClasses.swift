@@ -3,7 +3,7 @@ import Objects
 
 /// The priority classes that every cluster has.
 public enum SystemClasses {
-  /// As they are made: names, values and descriptions.
+  /// The manifests with which they are created.
   public static let manifests: [(name: String, json: JSONObject)] = PodClasses.system.map { known in
     (
       known.name,

@@ -1,15 +1,15 @@
 import Base
 
-/// An address as numbers, read as Go's netutils.ParseIPSloppy reads it.
+/// An IP address, parsed like Go's netutils.ParseIPSloppy.
 public struct AddressLiteral: Sendable {
-  /// 4 or 16 bytes. IPv4 within IPv6 (`::ffff:10.9.8.7`) counts as IPv4, as in Go.
+  /// 4 or 16 bytes. An IPv4-mapped IPv6 address (`::ffff:10.9.8.7`) counts as IPv4, as in Go.
   public let bytes: [UInt8]
-  /// Written as IPv4 within IPv6.
+  /// Whether it was written as an IPv4-mapped IPv6 address.
   let isMapped: Bool
 
   private static let mappedPrefix: [UInt8] = Array(repeating: 0, count: 10) + [0xFF, 0xFF]
 
-  /// Nil for a text that is no address.
+  /// Fails if the text is not an IP address.
   public init?(_ text: String) {
     if let bytes = Self.bytesV4(text.utf8[...]) {
       self.init(ipv4: bytes)
@@ -47,7 +47,7 @@ public struct AddressLiteral: Sendable {
 
   // MARK: - Text
 
-  /// The one text that says it best (RFC 5952): `10.9.8.7`, `2001:db8::1`.
+  /// The canonical text (RFC 5952), such as `10.9.8.7` or `2001:db8::1`.
   public var text: String {
     if isIPv4 { return bytes.map(String.init).joined(separator: ".") }
     let groups = stride(from: 0, to: 16, by: 2).map { offset in
@@ -65,8 +65,8 @@ public struct AddressLiteral: Sendable {
       + groups[longest.upperBound...].joined(separator: ":")
   }
 
-  /// A number in the text has zeros before it that Go's stricter parser (netip) refuses: any in
-  /// IPv4, more than four digits in IPv6.
+  /// Whether the text has leading zeros that Go's strict parser (netip) rejects: any in IPv4, or
+  /// more than four digits in an IPv6 group.
   static func hasLeadingZeros(_ text: String) -> Bool {
     text.split(byte: ":").contains { part in
       let numbers = part.split(byte: ".")
@@ -83,7 +83,7 @@ public struct AddressLiteral: Sendable {
     return parts.count == 4 && bytes.count == 4 ? bytes : nil
   }
 
-  /// A decimal number without a sign, with any zeros before it.
+  /// Parses an unsigned decimal number, allowing leading zeros.
   static func number(_ text: Substring.UTF8View, max: Int) -> Int? {
     guard !text.isEmpty else { return nil }
     var value = 0
@@ -158,15 +158,15 @@ extension AddressLiteral: Equatable {
   }
 }
 
-/// A network: `10.9.8.0/24`, read as Go's netutils.ParseCIDRSloppy reads it.
+/// A CIDR such as `10.9.8.0/24`, parsed like Go's netutils.ParseCIDRSloppy.
 public struct NetworkLiteral: Sendable {
-  /// As it is written, with whatever bits lie behind the prefix.
+  /// The address as written, including any bits after the prefix.
   public let base: AddressLiteral
-  /// Bits of the prefix.
+  /// The prefix length in bits.
   public let length: Int
   let hasLeadingZeros: Bool
 
-  /// Nil for a text that is no network.
+  /// Fails if the text is not a CIDR.
   public init?(_ text: String) {
     let parts = text.utf8.split(
       separator: UInt8(ascii: "/"), maxSplits: 1, omittingEmptySubsequences: false)

@@ -1,19 +1,19 @@
-/// Whether a text is an IP address or a network, as Kubernetes asks it of its fields.
+/// Validates IP addresses and CIDRs as Kubernetes does.
 ///
-/// Old fields take whatever Go's parser took once: zeros before a number, IPv4 within IPv6,
-/// networks with bits behind their prefix (IsValidIPForLegacyField). New ones want the one
-/// canonical text (IsValidIP). None takes a zone.
+/// Legacy fields accept whatever Go's old parser did: leading zeros, IPv4-mapped IPv6, and CIDRs
+/// with bits after the prefix (IsValidIPForLegacyField). New fields require the canonical form
+/// (IsValidIP). Neither accepts a zone.
 public enum AddressSyntax {
   static func isAddress(_ text: String) -> Bool { AddressLiteral(text) != nil }
 
-  /// `10.9.8.0/24`, `2001:db8::/64`
+  /// Whether the text is a CIDR such as `10.9.8.0/24` or `2001:db8::/64`.
   static func isNetwork(_ text: String) -> Bool { NetworkLiteral(text) != nil }
 
   static let invalidAddressMessage = "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)"
   static let invalidNetworkMessage =
     "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)"
 
-  /// What is wrong with the text of a new field's address.
+  /// Returns the validation errors for an IP address in a new field.
   static func addressErrors(_ text: String) -> [String] {
     guard let address = AddressLiteral(text) else { return [invalidAddressMessage] }
     if address.text == text { return [] }
@@ -23,7 +23,7 @@ public enum AddressSyntax {
       : ["must be in canonical form (\"\(address.text)\")"]
   }
 
-  /// The same of a network.
+  /// Returns the validation errors for a CIDR in a new field.
   static func networkErrors(_ text: String) -> [String] {
     guard let network = NetworkLiteral(text) else { return [invalidNetworkMessage] }
     if network.text == text { return [] }
@@ -38,8 +38,8 @@ public enum AddressSyntax {
 
   private static let deprecationNotice = "will be considered invalid in a future Kubernetes release"
 
-  /// Of an old field's address that is not written as it should be (GetWarningsForIP); none for a
-  /// text that is no address.
+  /// Returns the warnings for a non-canonical IP address in a legacy field (GetWarningsForIP), or
+  /// none if the text is not an address.
   public static func warnings(_ text: String, at path: String) -> [String] {
     guard let address = AddressLiteral(text), address.text != text else { return [] }
     let isStandard = !address.isMapped && !AddressLiteral.hasLeadingZeros(text)
@@ -51,7 +51,7 @@ public enum AddressSyntax {
     ]
   }
 
-  /// The same of a network (GetWarningsForCIDR).
+  /// Returns the warnings for a non-canonical CIDR in a legacy field (GetWarningsForCIDR).
   public static func networkWarnings(_ text: String, at path: String) -> [String] {
     guard let network = NetworkLiteral(text), network.text != text else { return [] }
     var warnings: [String] = []

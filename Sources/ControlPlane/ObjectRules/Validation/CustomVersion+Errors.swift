@@ -4,8 +4,8 @@ public import ReconcilerKit
 public import Schemas
 
 extension CustomVersion {
-  /// Returns what the schema and the scale subresource refuse of a changed object. A rule that is
-  /// broken by what the update has left alone is only warned of.
+  /// Validates an updated object against the schema and the scale subresource. Violations in
+  /// unchanged fields are only warnings.
   public func errors(
     in object: JSONObject, replacing old: JSONObject, statusOnly: Bool = false,
     _ notes: inout AdmissionNotes

@@ -2,9 +2,9 @@ public import Base
 import JSON
 import Objects
 
-/// Kubernetes' messages show values as Go's `%#v` prints them.
+/// Formats values like Go's `%#v`, as Kubernetes' messages do.
 extension GoText {
-  /// `map[string]string{"a":"b"}`, by key.
+  /// Formats a map as `map[string]string{"a":"b"}`, sorted by key.
   static func map(_ value: JSONValue?) -> String {
     guard let members = value?.object?.members else { return "map[string]string(nil)" }
     let entries = members.compactMap { member in
@@ -21,12 +21,13 @@ extension GoText {
     }
   }
 
-  /// Go prints a number beside the text; nobody may rely on it.
+  /// Formats a quantity. Go also prints its numeric fields, but clients must not rely on them.
   static func quantity(_ quantity: Quantity) -> String {
     "resource.Quantity{s:\(quoted(quantity.description))}"
   }
 
-  /// Go prints a struct's fields; ours are its JSON. Nobody may rely on either.
+  /// Formats a struct as its name and JSON. Go prints the fields instead, but clients must not rely
+  /// on either form.
   static func structure(_ name: String, _ value: JSONValue?) -> String {
     name + JSONValue.object(value?.object ?? JSONObject()).text()
   }

@@ -1,4 +1,4 @@
-/// What the names of resources tell (pkg/apis/core/helper).
+/// Classifies resource names (pkg/apis/core/helper).
 enum ResourceNames {
   private static let container = ["cpu", "memory", "ephemeral-storage"]
   private static let standard: Set<String> = [
@@ -11,7 +11,7 @@ enum ResourceNames {
 
   static func isHugePages(_ name: String) -> Bool { name.hasPrefix("hugepages-") }
 
-  /// What containers may ask for without a domain.
+  /// Whether containers may request the resource without a domain prefix.
   static func isStandardForContainers(_ name: String) -> Bool {
     container.contains(name) || isHugePages(name)
   }
@@ -20,7 +20,7 @@ enum ResourceNames {
     standard.contains(name) || isHugePages(name) || name.hasPrefix("requests.hugepages-")
   }
 
-  /// What a ResourceQuota may bound without a domain.
+  /// Whether a ResourceQuota may limit the resource without a domain prefix.
   static func isStandardForQuota(_ name: String) -> Bool {
     standard.contains(name) && name != "storage" || name.hasPrefix("requests.hugepages-")
       || isHugePages(name) || name.hasPrefix("count/")
@@ -28,15 +28,15 @@ enum ResourceNames {
 
   static func isQualified(_ name: String) -> Bool { name.utf8.contains(UInt8(ascii: "/")) }
 
-  /// Kubernetes' own, not a device plugin's.
+  /// Whether Kubernetes defines the resource, rather than a device plugin.
   static func isNative(_ name: String) -> Bool {
     !isQualified(name) || name.contains("kubernetes.io/")
   }
 
-  /// A node may promise more of it than it has.
+  /// Whether a node's capacity of the resource may be overcommitted.
   static func mayOvercommit(_ name: String) -> Bool { isNative(name) && !isHugePages(name) }
 
-  /// Whole numbers only: things, not amounts.
+  /// Whether the resource's quantities must be integers.
   static func isInteger(_ name: String) -> Bool {
     !isNative(name) || name == "pods"
   }

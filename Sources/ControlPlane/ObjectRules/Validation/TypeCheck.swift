@@ -2,12 +2,11 @@ public import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Values of another type than their field's are refused before anything is made of the object, as
-/// Kubernetes' decoder refuses them. Unknown fields are kept, so they are no problem here; missing
-/// fields, and texts that must be one of a few, are validation's.
+/// Rejects values of the wrong type before an object is processed, as Kubernetes' decoder does.
+/// Unknown fields are ignored here. Missing fields and enum values are left to validation.
 public enum TypeCheck {
   public static func check(_ object: JSONObject, of kind: Kind) throws(Rejection) {
-    // A custom kind's schema judges all but the metadata, as a part of validation.
+    // Validation checks everything but the metadata against a custom kind's schema.
     let object = kind.isCustom ? object["metadata"]?.object ?? JSONObject() : object
     let schema = Schema.kubernetes
     guard let type = kind.isCustom ? schema.type("meta.v1.ObjectMeta") : schema.type(of: kind)
@@ -20,7 +19,7 @@ public enum TypeCheck {
         + problem.kubernetesText)
   }
 
-  /// Of an update: what has not changed was checked when it was written.
+  /// Checks only the changed members of an update. The others were checked when they were written.
   public static func check(
     _ object: JSONObject, replacing old: JSONObject, of kind: Kind
   ) throws(Rejection) {

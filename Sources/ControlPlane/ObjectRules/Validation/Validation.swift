@@ -3,9 +3,9 @@ public import Objects
 public import ReconcilerKit
 import Schemas
 
-/// What is wrong with an object, with Kubernetes' paths and texts: empty for a good one.
+/// Validates objects, with Kubernetes' field paths and messages. A valid object has no errors.
 public enum Validation {
-  /// `apiVersion` is the version that its writer speaks; nil for the one that is kept.
+  /// `apiVersion` is the version that the client sent, or nil for the storage version.
   public static func errors(
     inNew object: JSONObject, of kind: Kind, _ rules: KindRules, sentAs apiVersion: String?
   ) -> [FieldError] {
@@ -17,7 +17,8 @@ public enum Validation {
     return validator.errors + (kind.custom?.errors(inNew: object) ?? [])
   }
 
-  /// `old` has its defaults, so that a default that came later counts as no change.
+  /// Validates an update. `old` must have defaults applied, so that a newly introduced default is
+  /// not a change.
   public static func errors(
     in object: JSONObject, replacing old: JSONObject, of kind: Kind, _ rules: KindRules
   ) -> [FieldError] {
@@ -25,12 +26,13 @@ public enum Validation {
     validator.old = old
     validator.metadata(of: object, kind: kind, rules)
     validator.metadataUpdate(object, replacing: old)
-    // What has not changed was good when it was written: writers of metadata pay for metadata.
+    // Unchanged content was valid when it was written, so a metadata-only update skips it.
     if object.without("metadata") != old.without("metadata") {
       let known = validator.errors.count
       rules.content(&validator, object)
       if validator.errors.count > known {
-        // A rule may be younger than the object: who changes something else is not held up by it.
+        // A rule may be newer than the object. Existing violations must not block unrelated
+        // changes.
         var former = Validator()
         former.old = old
         rules.content(&former, old)
@@ -41,7 +43,8 @@ public enum Validation {
     return validator.errors
   }
 
-  /// Only what the subresource is about has changed, and perhaps the metadata.
+  /// Validates an update through a subresource, which changes only that part and possibly the
+  /// metadata.
   public static func errors(
     in object: JSONObject, replacing old: JSONObject, of kind: Kind, _ rules: KindRules,
     through subresource: Intent.Subresource
@@ -57,7 +60,7 @@ public enum Validation {
     return validator.errors
   }
 
-  /// Only the status has changed, and perhaps the metadata.
+  /// Validates a status update, which changes only the status and possibly the metadata.
   public static func errors(
     inStatusOf object: JSONObject, replacing old: JSONObject, of kind: Kind, _ rules: KindRules
   ) -> [FieldError] {

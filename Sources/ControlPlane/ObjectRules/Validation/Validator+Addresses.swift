@@ -2,9 +2,9 @@ import Base
 import JSON
 import Objects
 
-/// networking.k8s.io/v1 IPAddress and ServiceCIDR, and the addresses that a status tells.
+/// Validates networking.k8s.io/v1 IPAddress and ServiceCIDR, and the addresses in a status.
 extension Validator {
-  // MARK: - AddressLiteral
+  // MARK: - IPAddress
 
   mutating func parentReference(_ object: JSONObject) {
     let parent = object["spec"]?["parentRef"]?.object
@@ -44,7 +44,7 @@ extension Validator {
     }
   }
 
-  /// A second network, of the other family, may come later; nothing else changes.
+  /// An update may only add a second CIDR, of the other IP family.
   mutating func serviceNetworksUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let networks = (object["spec"]?["cidrs"]?.array ?? []).compactMap(\.string)
     let before = (old["spec"]?["cidrs"]?.array ?? []).compactMap(\.string)
@@ -57,7 +57,7 @@ extension Validator {
     }
   }
 
-  /// Two networks are one of IPv4 and one of IPv6; what is no network is told of elsewhere.
+  /// Requires at most one CIDR of each IP family. Invalid CIDRs are reported elsewhere.
   mutating func oneOfEachFamily(
     _ field: String, of parent: JSONObject, _ detail: String, _ example: String = ""
   ) {
@@ -89,12 +89,12 @@ extension Validator {
     }
   }
 
-  /// The addresses of a pod and of its host (ValidatePodStatusUpdate). One that was there before
-  /// stays good.
+  /// Validates the addresses of a pod and its host (ValidatePodStatusUpdate). Existing addresses
+  /// remain valid.
   mutating func podStatus(_ status: JSONObject) {
     for (list, field) in [("podIPs", "podIP"), ("hostIPs", "hostIP")] {
       let listed = (status[list]?.array ?? []).map { $0["ip"]?.string ?? "" }
-      // The old field alone is the list's first.
+      // Without the list, the legacy field is its only element.
       let addresses = listed.isEmpty ? [status[field]?.string ?? ""].filter { !$0.isEmpty } : listed
       let known = Set((old?["status"]?[list]?.array ?? []).compactMap { $0["ip"]?.string })
       for (position, address) in addresses.enumerated()

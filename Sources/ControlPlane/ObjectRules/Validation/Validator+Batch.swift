@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// batch/v1 (pkg/apis/batch/validation).
+/// Validates batch/v1 (pkg/apis/batch/validation).
 extension Validator {
   mutating func job(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
@@ -10,7 +10,8 @@ extension Validator {
     within("spec") { $0.jobSpec(spec) }
   }
 
-  /// The pods of an indexed job have its name and their index as their hostname.
+  /// The pods of an Indexed Job have its name and their index as their hostname, which must be a
+  /// DNS label.
   mutating func newJob(_ object: JSONObject) {
     guard let spec = object["spec"], spec["completionMode"] == "Indexed",
       let completions = spec["completions"]?.int64, completions > 0
@@ -22,7 +23,7 @@ extension Validator {
     }
   }
 
-  /// ValidateJobSpec: of a Job, whose selector is known.
+  /// Validates the spec of a Job, including its selector (ValidateJobSpec).
   private mutating func jobSpec(_ spec: JSONObject) {
     jobTemplateSpec(spec)
     if let selector = spec["selector"]?.object {
@@ -35,7 +36,7 @@ extension Validator {
     within("template") { $0.templateLabels(meta, selectedBy: selector) }
   }
 
-  /// What selects a job's pods is made of its uid, unless its writer takes care of it.
+  /// Unless `manualSelector` is set, the selector must be the one generated from the Job's UID.
   private mutating func generatedSelector(of object: JSONObject, _ spec: JSONObject) {
     guard spec["manualSelector"]?.bool != true, let selector = spec["selector"]?.object else {
       return
@@ -53,7 +54,7 @@ extension Validator {
     }
   }
 
-  /// validateJobSpec: of a Job, or of the jobs that a CronJob makes.
+  /// Validates the spec of a Job or of a CronJob's job template (validateJobSpec).
   private mutating func jobTemplateSpec(_ spec: JSONObject) {
     for field in [
       "parallelism", "completions", "activeDeadlineSeconds", "backoffLimit",
@@ -91,7 +92,7 @@ extension Validator {
     let spec = object["spec"]?.object ?? JSONObject()
     let before = old["spec"]?.object ?? JSONObject()
     within("spec") { validator in
-      // Kubernetes looks at the whole spec once more: what is wrong is told twice.
+      // Kubernetes validates the entire spec again, so errors are reported twice.
       if spec != before { validator.jobSpec(spec) }
       validator.completionsUpdate(spec, replacing: before)
       if spec["selector"] != before["selector"] {
@@ -107,7 +108,7 @@ extension Validator {
     }
   }
 
-  /// An indexed job grows and shrinks when both numbers change together.
+  /// An Indexed Job can be resized if `completions` and `parallelism` change together.
   private mutating func completionsUpdate(_ spec: JSONObject, replacing before: JSONObject) {
     let completions = spec["completions"]
     guard completions != before["completions"] else { return }
@@ -118,7 +119,8 @@ extension Validator {
     }
   }
 
-  /// Where a suspended job that never began may run can still change.
+  /// The template is immutable, except for the scheduling fields and resources of a suspended Job
+  /// that is not running.
   private mutating func jobTemplateUpdate(_ object: JSONObject, _ old: JSONObject) {
     var template = object["spec"]?["template"]?.object ?? JSONObject()
     let before = old["spec"]?["template"]?.object ?? JSONObject()
@@ -151,7 +153,7 @@ extension Validator {
       "field is immutable")
   }
 
-  /// A finished job says when it began and when it was done.
+  /// Validates a Job's status. A finished Job must have its timestamps and the matching conditions.
   mutating func jobStatus(_ status: JSONObject) {
     for field in ["active", "succeeded", "failed", "ready", "terminating"] {
       nonnegative(field, of: status)
@@ -202,7 +204,7 @@ extension Validator {
     }
   }
 
-  /// ValidateJobTemplateSpec: each job selects its pods by its own uid.
+  /// Validates a CronJob's job template, which must not set a selector (ValidateJobTemplateSpec).
   private mutating func scheduledJobSpec(_ spec: JSONObject) {
     jobTemplateSpec(spec)
     if let selector = spec["selector"]?.object {
@@ -215,7 +217,7 @@ extension Validator {
     }
   }
 
-  /// Its jobs' names have the time behind it.
+  /// Limits the name, because a timestamp is appended to it for each Job.
   mutating func newCronJob(_ object: JSONObject) {
     let name = object["metadata"]?["name"]?.string ?? ""
     if name.utf8.count > 52 { invalid("metadata.name", name, NameSyntax.tooLong(52)) }
@@ -231,7 +233,8 @@ extension Validator {
     }
   }
 
-  /// A zone that was good once may be gone from the list: only a new one is looked at.
+  /// Validates only a changed time zone, because a once-valid zone may have been removed from the
+  /// database.
   private mutating func timeZone(of spec: JSONObject) {
     guard let zone = spec["timeZone"]?.string, spec["timeZone"] != old?["spec"]?["timeZone"]
     else { return }
@@ -247,7 +250,7 @@ extension Validator {
   }
 }
 
-/// What marks a job's pods, in the old form and the new one.
+/// The label keys of a Job's pods, in the current and the legacy form.
 enum JobLabels {
   static let uids = ["batch.kubernetes.io/controller-uid", "controller-uid"]
   static let names = ["batch.kubernetes.io/job-name", "job-name"]

@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// certificates.k8s.io/v1 (apis/certificates/validation).
+/// Validates certificates.k8s.io/v1 (apis/certificates/validation).
 extension Validator {
   private static let usages = [
     "any", "cert sign", "client auth", "code signing", "content commitment", "crl sign",
@@ -62,7 +62,7 @@ extension Validator {
     report(.invalid, "spec", value: "…", "field is immutable")
   }
 
-  /// A decision and a certificate stay once they are there.
+  /// Validates the status. A decision or a certificate cannot be removed once it is set.
   mutating func signingStatus(_ status: JSONObject) {
     var seen: Set<String> = []
     each("conditions", of: status) { validator, condition, _ in

@@ -2,11 +2,11 @@ import Base
 import JSON
 import Objects
 
-/// Nodes, leases and events.
+/// Validates Nodes, Leases and Events.
 extension Validator {
   mutating func node(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
-    // As Kubernetes has it: taints are reported as if they were metadata.
+    // Kubernetes reports taint errors under `metadata`.
     within("metadata") { $0.taints(of: spec) }
     within("spec") { validator in
       validator.eachString("podCIDRs", of: spec) { validator, network in
@@ -75,7 +75,7 @@ extension Validator {
     }
   }
 
-  /// Events that bear an `eventTime` say who reports them (legacyValidateEvent).
+  /// Validates an Event. One with an `eventTime` must identify its reporter (legacyValidateEvent).
   mutating func event(_ object: JSONObject) {
     let namespace = object["metadata"]?["namespace"]?.string ?? ""
     let involved = object["involvedObject"]?["namespace"]?.string ?? ""
@@ -104,7 +104,7 @@ extension Validator {
     invalid(field, "", "can have at most \(max) characters")
   }
 
-  /// What a new event of `events.k8s.io` must say, and must leave to the older form
+  /// Validates the required and the forbidden legacy fields of a new `events.k8s.io` Event
   /// (ValidateEventCreate).
   mutating func newEvent(_ object: JSONObject) {
     guard apiVersion == "events.k8s.io/v1" else { return }

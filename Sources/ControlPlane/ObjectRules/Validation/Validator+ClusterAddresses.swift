@@ -2,8 +2,7 @@ import Base
 public import JSON
 import Objects
 
-/// What a Service says of its cluster addresses and families
-/// (ValidateServiceClusterIPsRelatedFields).
+/// Validates a Service's cluster IPs and IP families (ValidateServiceClusterIPsRelatedFields).
 extension Validator {
   mutating func clusterAddresses(_ spec: ServiceSpecFields) {
     guard spec.type != "ExternalName" else { return }
@@ -49,7 +48,7 @@ extension Validator {
     }
   }
 
-  /// False where one is no address: then nothing more is said of them.
+  /// Returns false if any cluster IP is invalid, in which case further checks are skipped.
   private mutating func addressSyntax(_ spec: ServiceSpecFields, _ value: String) -> Bool {
     var areValid = true
     for (position, address) in spec.addresses.enumerated() {
@@ -72,7 +71,7 @@ extension Validator {
   }
 }
 
-/// What a Service's spec says, as its rules ask again and again.
+/// Accessors for the fields of a Service spec that its rules use.
 public struct ServiceSpecFields {
   let json: JSONObject
 
@@ -84,7 +83,7 @@ public struct ServiceSpecFields {
   public var addresses: [String] { (json["clusterIPs"]?.array ?? []).compactMap(\.string) }
   public var families: [String] { (json["ipFamilies"]?.array ?? []).compactMap(\.string) }
 
-  /// Names its pods and has no address of its own.
+  /// Whether the Service has no cluster IP and resolves directly to its pods.
   public var isHeadless: Bool { addresses == ["None"] }
 
   public var needsAddress: Bool { type != "ExternalName" }
@@ -102,7 +101,7 @@ public struct ServiceSpecFields {
 }
 
 extension String {
-  /// Without spaces at either end.
+  /// The string without leading and trailing spaces.
   var trimmingSpaces: String {
     guard let first = firstIndex(where: { $0 != " " }),
       let last = lastIndex(where: { $0 != " " })

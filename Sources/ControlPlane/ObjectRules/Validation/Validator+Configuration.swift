@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// ConfigMap and Secret (apis/core/validation).
+/// Validates ConfigMaps and Secrets (apis/core/validation).
 extension Validator {
   private static let bytesMax = 1 << 20
   private static let immutableMessage = "field is immutable when `immutable` is set"
@@ -24,7 +24,8 @@ extension Validator {
     }
   }
 
-  /// The bytes of the values: those of `data` as text, others as base 64 says.
+  /// Validates the keys, and returns the total size of the values: as text for `data`, otherwise
+  /// after Base64 decoding.
   private mutating func configKeys(_ field: String, of object: JSONObject) -> Int {
     var bytes = 0
     within(field) { validator in
@@ -110,7 +111,7 @@ extension Validator {
     }
   }
 
-  /// As Go's encoding/json words it.
+  /// Returns the message of Go's encoding/json for the error.
   private static func goText(of error: JSONError) -> String {
     switch error.reason {
     case .unexpectedByte(let byte) where (0x20..<0x7F).contains(byte):
@@ -127,7 +128,7 @@ extension Validator {
     immutableFields(["data"], object, replacing: old)
   }
 
-  /// A text that is given once; a missing one counts as an empty text.
+  /// Reports a change of an immutable string field. A missing field equals an empty string.
   mutating func immutable(_ field: String, of object: JSONObject, replacing old: JSONObject) {
     let text = object[field]?.string ?? ""
     guard text != old[field]?.string ?? "" else { return }

@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// core/v1 Container.
+/// Validates core/v1 Container.
 extension Validator {
   mutating func containers(of spec: JSONObject, volumes: PodVolumeNames) {
     if (spec["containers"]?.array ?? []).isEmpty { required("containers") }
@@ -109,7 +109,7 @@ extension Validator {
     for message in NameSyntax.validatePortNumber(number) { invalid(field, number, message) }
   }
 
-  /// No two containers want the same port of the host.
+  /// No two containers may use the same host port.
   private mutating func hostPorts(of container: JSONObject, seen: inout Set<String>) {
     guard case .array(let ports)? = container["ports"] else { return }
     for (position, port) in ports.enumerated() {
@@ -127,7 +127,7 @@ extension Validator {
     "spec.serviceAccountName", "status.hostIP", "status.hostIPs", "status.podIP",
     "status.podIPs",
   ]
-  /// What the downward API knows, for variables or for volumes.
+  /// The fields that the downward API supports, in variables or volumes.
   private static let knownFields: Set<String> = environmentFields.union([
     "metadata.annotations", "metadata.labels", "spec.restartPolicy", "spec.schedulerName",
     "status.phase",
@@ -154,7 +154,7 @@ extension Validator {
         validator.ifObject(field, of: source) { $0.referencedName(of: $1) }
       }
     }
-    // Kubernetes names the list, not the element.
+    // Kubernetes reports the path of the list, not of the element.
     for source in container["envFrom"]?.array ?? [] {
       let count = ["configMapRef", "secretRef"].count { source[$0]?.object != nil }
       if count == 0 {
@@ -218,7 +218,7 @@ extension Validator {
     requiredOneOf(["v1"], "apiVersion", of: reference)
     let path = reference["fieldPath"]?.string ?? ""
     guard !path.isEmpty else { return required("fieldPath") }
-    // One label or annotation: metadata.labels['a'].
+    // A single label or annotation: metadata.labels['a'].
     if path.hasPrefix("metadata.labels['") || path.hasPrefix("metadata.annotations['") { return }
     if !Self.knownFields.contains(path) {
       invalid(
@@ -272,7 +272,7 @@ extension Validator {
           "subPathExpr", expression, "subPathExpr and subPath are mutually exclusive")
       }
     }
-    // Kubernetes names the list, not the element.
+    // Kubernetes reports the path of the list, not of the element.
     within("volumeMounts") { validator in
       for mount in container["volumeMounts"]?.array ?? [] {
         for field in ["subPath", "subPathExpr"] {
@@ -297,7 +297,7 @@ extension Validator {
     }
   }
 
-  /// Whether the mounts within a mount are read-only too (validateMountRecursiveReadOnly).
+  /// Validates `recursiveReadOnly` (validateMountRecursiveReadOnly).
   private mutating func recursiveReadOnly(of mount: JSONValue) {
     let field = "recursiveReadOnly"
     guard let mode = mount[field]?.string, mode != "Disabled" else { return }
@@ -312,7 +312,7 @@ extension Validator {
     }
   }
 
-  /// A path that stays below where it begins (validateLocalDescendingPath).
+  /// Requires a relative path that does not leave its base directory (validateLocalDescendingPath).
   mutating func descendingPath(_ field: String, _ path: String) {
     if path.hasPrefix(bytes: "/") { invalid(field, path, "must be a relative path") }
     noBacksteps(field, path)

@@ -2,8 +2,8 @@ import Base
 import JSON
 import Objects
 
-/// DaemonSet, StatefulSet, ControllerRevision (pkg/apis/apps/validation), ReplicationController and
-/// PodTemplate (pkg/apis/core/validation).
+/// Validates DaemonSet, StatefulSet, ControllerRevision (pkg/apis/apps/validation),
+/// ReplicationController and PodTemplate (pkg/apis/core/validation).
 extension Validator {
   // MARK: - DaemonSet
 
@@ -28,7 +28,8 @@ extension Validator {
     }
   }
 
-  /// A selector that cannot be read is reported by itself.
+  /// Checks that the selector matches the template's labels. An invalid selector is reported
+  /// separately.
   private mutating func templateMatches(_ spec: JSONObject) {
     guard let selector = try? LabelSelector(json: spec["selector"]) else { return }
     let meta = spec["template"]?["metadata"]?.object ?? JSONObject()
@@ -80,7 +81,7 @@ extension Validator {
     }
   }
 
-  /// A percentage is of all there are.
+  /// Rejects a percentage above 100.
   mutating func atMost100Percent(_ field: String, _ value: IntOrString) {
     guard let percent = value.percent, percent > 100 else { return }
     report(

@@ -2,8 +2,8 @@ import Base
 import JSON
 import Objects
 
-/// These are the rules of apiextensions.k8s.io/v1 CustomResourceDefinition. The paths of errors are
-/// those of Kubernetes' internal form of the kind, such as `spec.validation`.
+/// Validates apiextensions.k8s.io/v1 CustomResourceDefinition. Error paths are those of Kubernetes'
+/// internal type, such as `spec.validation`.
 extension Validator {
   mutating func customResource(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
@@ -48,7 +48,7 @@ extension Validator {
     }
   }
 
-  /// Checks `spec.names` or `status.acceptedNames`. A name that is absent is no error here.
+  /// Checks `spec.names` or `status.acceptedNames`. A missing name is not an error here.
   mutating func definitionNames(_ names: JSONObject) {
     for field in ["plural", "singular", "kind", "listKind"] {
       guard let name = names[field]?.string, !name.isEmpty else { continue }
@@ -66,7 +66,7 @@ extension Validator {
     }
   }
 
-  /// Groups of the Kubernetes project need an annotation that says who approved the definition.
+  /// A CRD in a Kubernetes project group needs an API approval annotation.
   mutating func apiApproval(of object: JSONObject, replacing old: JSONObject?) {
     let group = object["spec"]?["group"]?.string ?? ""
     let key = "api-approved.kubernetes.io"
@@ -167,8 +167,9 @@ extension Validator {
     apiApproval(of: object, replacing: old)
   }
 
-  /// Manifests often carry a placeholder, which an injector replaces with certificates. Applying
-  /// such a manifest again would make the kind unreadable, so Kubernetes refuses that since 1.31.
+  /// Rejects replacing a valid CA bundle with a placeholder. Manifests often contain one, which an
+  /// injector replaces. Applying such a manifest again would make the kind unreadable, so
+  /// Kubernetes rejects it since 1.31.
   private mutating func conversionCABundle(of spec: JSONObject, replacing old: JSONObject) {
     func bundle(_ spec: JSONObject) -> String {
       spec["conversion"]?["webhook"]?["clientConfig"]?["caBundle"]?.string ?? ""

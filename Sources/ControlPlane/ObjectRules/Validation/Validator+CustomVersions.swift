@@ -3,8 +3,8 @@ import JSON
 import Objects
 import Schemas
 
-/// These are the rules of the versions of a CustomResourceDefinition. Kubernetes reports a part
-/// that all versions share once, directly under `spec`, and any other part under its version.
+/// Validates the versions of a CustomResourceDefinition. Kubernetes reports a part that all
+/// versions share once, directly under `spec`, and any other part under its version.
 extension Validator {
   private static let selectableFieldsMax = 8
   private static let deprecationWarningBytesMax = 256
@@ -56,7 +56,7 @@ extension Validator {
     let shared = ["schema", "subresources", "additionalPrinterColumns", "selectableFields"].filter {
       field in versions.dropFirst().allSatisfy { $0[field] == versions[0][field] }
     }
-    // Selectable fields are judged against a schema.
+    // Selectable fields are validated against a schema, so they are shared only if it is.
     return shared.filter { $0 != "selectableFields" || shared.contains("schema") }
   }
 
@@ -86,7 +86,7 @@ extension Validator {
       invalid(field, warning, "must be <= \(Self.deprecationWarningBytesMax) characters long")
     }
     if warning.isEmpty { invalid(field, warning, "must not be an empty string") }
-    // The warning becomes a header of answers.
+    // The warning becomes a response header.
     if let index = Array(warning.utf8).firstIndex(where: { $0 < 0x20 || $0 == 0x7F }) {
       invalid(
         field, warning,

@@ -2,10 +2,10 @@ import Base
 import JSON
 import Objects
 
-/// The volumes of a pod that its containers may use.
+/// The names of a pod's volumes, for validating the references in its containers.
 struct PodVolumeNames {
   private(set) var names: Set<String> = []
-  /// Those that may be block devices.
+  /// The volumes that may be used as block devices.
   private(set) var devices: Set<String> = []
 
   private(set) var emptyDirs: Set<String> = []
@@ -16,7 +16,7 @@ struct PodVolumeNames {
     for volume in spec["volumes"]?.array ?? [] { _ = insert(volume) }
   }
 
-  /// False where there is one of the name.
+  /// Adds a volume. Returns false if its name is a duplicate.
   mutating func insert(_ volume: JSONValue) -> Bool {
     let name = volume["name"]?.string ?? ""
     if volume["persistentVolumeClaim"]?.object != nil || volume["ephemeral"]?.object != nil {
@@ -27,7 +27,7 @@ struct PodVolumeNames {
   }
 }
 
-/// core/v1 VolumeDevice (ValidateVolumeDevices).
+/// Validates core/v1 VolumeDevice (ValidateVolumeDevices).
 extension Validator {
   mutating func devices(of container: JSONObject, volumes: PodVolumeNames) {
     guard container["volumeDevices"] != nil else { return }

@@ -1,7 +1,7 @@
 import JSON
 import Objects
 
-/// core/v1 Endpoints and discovery/v1 EndpointSlice.
+/// Validates core/v1 Endpoints and discovery/v1 EndpointSlice.
 extension Validator {
   mutating func endpoints(_ object: JSONObject) {
     each("subsets", of: object) { validator, subset, _ in
@@ -88,7 +88,7 @@ extension Validator {
           .tooMany, value: String(addresses.count),
           "must have at most \(Self.addressesMax) items")
       }
-      // As Kubernetes has it: errors name the list.
+      // Kubernetes reports the path of the list, not of the element.
       for address in addresses {
         let text = address.string ?? ""
         switch type {

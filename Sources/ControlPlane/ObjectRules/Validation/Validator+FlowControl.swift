@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// FlowSchema and PriorityLevelConfiguration.
+/// Validates FlowSchema and PriorityLevelConfiguration.
 extension Validator {
   mutating func flowSchema(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()

@@ -2,10 +2,11 @@ import Base
 import JSON
 import Objects
 
-/// What of a batch/v1 JobSpec says when a job is done or has failed (pkg/apis/batch/validation).
+/// Validates the completion and failure policies of a batch/v1 JobSpec (pkg/apis/batch/validation).
 extension Validator {
   private static let indexedParallelismMax: Int64 = 100_000
-  /// Beyond so many completions, a limit for each index asks for smaller numbers beside it.
+  /// Above this many completions, a per-index backoff limit restricts `parallelism` and
+  /// `maxFailedIndexes`.
   private static let completionsSoftMax: Int64 = 100_000
   private static let manyCompletionsMax: Int64 = 10_000
   private static let rulesMax = 20
@@ -140,7 +141,7 @@ extension Validator {
     if values != values.sorted() { report(.invalid, "values", value: list, "must be ordered") }
   }
 
-  /// A text that must be there and be one of these.
+  /// Requires a string field with one of these values.
   private mutating func requiredEnum(_ values: [String], _ field: String, of parent: JSONObject) {
     guard (parent[field]?.string ?? "").isEmpty else { return oneOf(values, field, of: parent) }
     required(
@@ -156,7 +157,7 @@ extension Validator {
         "rules", "at least one rules must be specified when the successPolicy is specified")
     }
     atMost(Self.rulesMax, "rules", of: policy)
-    // What else is wrong without a number of completions has been told.
+    // A missing `completions` has already been reported.
     guard let completions = spec["completions"]?.int64 else { return }
     each("rules", of: policy) { validator, rule, _ in validator.successRule(rule, completions) }
   }
@@ -192,7 +193,7 @@ extension Validator {
 
   // MARK: - Updates
 
-  /// Policies are a job's for good.
+  /// A Job's policies are immutable.
   mutating func jobPoliciesUpdate(_ spec: JSONObject, replacing old: JSONObject) {
     let types = [
       ("podFailurePolicy", "batch.PodFailurePolicy"), ("backoffLimitPerIndex", ""),

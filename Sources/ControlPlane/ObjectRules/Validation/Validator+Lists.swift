@@ -57,7 +57,7 @@ extension Validator {
     requiredTexts(["kind", "name"], of: reference)
   }
 
-  /// Returns the one field that is set, and reports an error if there is no such field.
+  /// Returns the one field that is set. Reports an error unless exactly one is set.
   mutating func exactlyOne(of fields: [String], in parent: JSONObject) -> String? {
     let set = fields.filter { parent[$0]?.isNull == false }
     guard set.count != 1 else { return set[0] }

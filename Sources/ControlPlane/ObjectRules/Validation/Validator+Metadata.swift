@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// apimachinery api/validation ObjectMeta.
+/// Validates ObjectMeta (apimachinery api/validation).
 extension Validator {
   mutating func metadata(of object: JSONObject, kind: Kind, _ rules: KindRules) {
     let meta = object["metadata"]?.object ?? JSONObject()
@@ -33,7 +33,7 @@ extension Validator {
     }
   }
 
-  /// A map of labels; its errors name the map, not the entry.
+  /// Validates a map of labels. Errors have the path of the map, not of the entry.
   mutating func labels(_ field: String, of parent: JSONObject) {
     guard case .object(let labels)? = parent[field] else { return }
     for member in labels.members {
@@ -58,7 +58,7 @@ extension Validator {
     }
   }
 
-  /// Errors of references name the list, not the element.
+  /// Validates the owner references. Errors have the path of the list, not of the element.
   private mutating func owners(of meta: JSONObject) {
     guard case .array(let owners)? = meta["ownerReferences"] else { return }
     var controllers: [JSONValue] = []
@@ -93,8 +93,8 @@ extension Validator {
 
   private static let standardFinalizers = ["foregroundDeletion", "kubernetes", "orphan"]
 
-  /// A custom object's finalizer without a domain is only warned of, and a definition's own
-  /// finalizer has none.
+  /// `needDomains` is false for custom objects, which only get a warning, and for CRDs, whose own
+  /// finalizer has no domain.
   private mutating func finalizers(of meta: JSONObject, needDomains: Bool) {
     guard case .array(let elements)? = meta["finalizers"] else { return }
     let finalizers = elements.compactMap(\.string)
@@ -115,8 +115,8 @@ extension Validator {
     }
   }
 
-  /// What an update may not do to metadata (ValidateObjectMetaUpdate). The fields that only the
-  /// system writes are kept as they were before it comes to this.
+  /// Validates a metadata update (ValidateObjectMetaUpdate). System-managed fields have already
+  /// been restored to their old values.
   mutating func metadataUpdate(_ object: JSONObject, replacing old: JSONObject) {
     guard old["metadata"]?["deletionTimestamp"]?.string != nil else { return }
     let before = Set((old["metadata"]?["finalizers"]?.array ?? []).compactMap(\.string))
@@ -124,7 +124,7 @@ extension Validator {
       .compactMap(\.string).filter { !before.contains($0) }
     guard !added.isEmpty else { return }
     within("metadata") { validator in
-      // The registry and the kind's own validation both tell, in Kubernetes.
+      // In Kubernetes, both the registry and the kind's own validation report this error.
       for _ in 0..<2 {
         validator.forbidden(
           "finalizers",

@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// networking.k8s.io/v1 (apis/networking/validation).
+/// Validates networking.k8s.io/v1 (apis/networking/validation).
 extension Validator {
   static let ingressClassKey = "kubernetes.io/ingress.class"
 

@@ -1,11 +1,12 @@
 import JSON
 import Objects
 
-/// How a pod and its containers are held apart from their host (pkg/apis/core/validation).
+/// Validates the settings that isolate a pod and its containers from the host
+/// (pkg/apis/core/validation).
 extension Validator {
   private static let profileTypes = ["Localhost", "RuntimeDefault", "Unconfined"]
 
-  /// Profiles, of a pod or of a container.
+  /// Validates the seccomp and AppArmor profiles of a pod or a container.
   mutating func profiles(of context: JSONObject) {
     ifObject("seccompProfile", of: context) { validator, profile in
       validator.profileType(profile, "seccompProfile")
@@ -50,7 +51,7 @@ extension Validator {
     }
   }
 
-  /// What of a pod's security context no container has.
+  /// Validates the security context fields that only pods have.
   mutating func podOnlySecurity(_ context: JSONObject) {
     oneOf(["Always", "OnRootMismatch"], "fsGroupChangePolicy", of: context)
     oneOf(["Merge", "Strict"], "supplementalGroupsPolicy", of: context)
@@ -73,7 +74,7 @@ extension Validator {
 
   mutating func hostNamespaces(of spec: JSONObject) {
     guard spec["shareProcessNamespace"]?.bool == true, spec["hostPID"]?.bool == true else { return }
-    // Kubernetes keeps the field in the security context.
+    // Kubernetes' internal type has this field in the security context.
     report(
       .invalid, "securityContext.shareProcessNamespace", value: "true",
       "ShareProcessNamespace and HostPID cannot both be enabled")
@@ -107,9 +108,9 @@ extension Validator {
     "runAsGroup",
   ]
 
-  /// Refuses settings that only Linux has in a pod for Windows (validateWindows).
+  /// Rejects Linux-only settings in a Windows pod (validateWindows).
   private mutating func windows(_ spec: JSONObject) {
-    // Kubernetes tells false from absent in these two.
+    // For these two fields, Kubernetes distinguishes false from unset.
     for field in ["hostUsers", "shareProcessNamespace"] where spec[field]?.bool != nil {
       forbidden(field, Self.notForWindows)
     }
@@ -142,7 +143,7 @@ extension Validator {
     }
   }
 
-  /// Which resources change without a restart. Kubernetes names the list, not the element.
+  /// Validates `resizePolicy`. Kubernetes reports the path of the list, not of the element.
   mutating func resizePolicy(of container: JSONObject) {
     var names: Set<String> = []
     for (position, policy) in (container["resizePolicy"]?.array ?? []).enumerated() {
@@ -163,7 +164,7 @@ extension Validator {
   }
 }
 
-/// Names of kernel settings: segments of lower-case letters, digits, `-` and `_`, held together by
+/// The syntax of sysctl names: segments of lowercase letters, digits, `-` and `_`, separated by
 /// dots or slashes.
 enum SysctlSyntax {
   static let bytesMax = 253

@@ -2,12 +2,12 @@ import Base
 import JSON
 import Objects
 
-/// core/v1 PodSpec (pkg/apis/core/validation ValidatePodSpec).
+/// Validates core/v1 PodSpec (pkg/apis/core/validation ValidatePodSpec).
 extension Validator {
   private static let restartPolicies = ["Always", "OnFailure", "Never"]
   private static let dnsPolicies = ["ClusterFirstWithHostNet", "ClusterFirst", "Default", "None"]
 
-  /// `isTemplate`: of pods that are still to be made.
+  /// `isTemplate` is true for the spec of a pod template.
   mutating func podSpec(_ spec: JSONObject, isTemplate: Bool) {
     let volumes = self.volumes(of: spec)
     containers(of: spec, volumes: volumes)
@@ -47,7 +47,7 @@ extension Validator {
     operatingSystem(of: spec)
   }
 
-  /// Names that other objects bear: nodes, accounts, classes.
+  /// Validates the names of referenced nodes, accounts and classes, and the pod's hostname.
   private mutating func podNames(of spec: JSONObject) {
     let subdomains = [
       "serviceAccountName", "nodeName", "priorityClassName", "runtimeClassName",
@@ -133,13 +133,14 @@ extension Validator {
 
   private static let idRange = "must be between 0 and 2147483647, inclusive"
 
-  /// A user's or a group's number.
+  /// Validates a user or group ID.
   mutating func userOrGroupID(_ field: String, of parent: JSONObject) {
     guard let id = parent[field]?.int64, !(0...Int64(Int32.max)).contains(id) else { return }
     invalid(field, id, Self.idRange)
   }
 
-  /// A template may leave the host's ports to the pods' defaults (validatePodHostNetworkDeps).
+  /// With `hostNetwork`, host ports must equal container ports. A template may leave them to the
+  /// pod defaults (validatePodHostNetworkDeps).
   private mutating func hostPortsMatch(of spec: JSONObject, isTemplate: Bool) {
     each("containers", of: spec) { validator, container, _ in
       validator.each("ports", of: container) { validator, port, _ in
@@ -161,7 +162,7 @@ extension Validator {
     if !AddressSyntax.isAddress(text) { invalidAddress(text) }
   }
 
-  /// A map of resources to amounts, none negative.
+  /// Validates a map of resource names to non-negative quantities.
   mutating func quantities(_ field: String, of parent: JSONObject) {
     guard case .object(let amounts)? = parent[field] else { return }
     within(field) { validator in
@@ -187,7 +188,7 @@ extension Validator {
     }
   }
 
-  // MARK: - Whole pods
+  // MARK: - Pods
 
   mutating func pod(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
@@ -206,8 +207,9 @@ extension Validator {
 
   private static let deletionCost = "controller.kubernetes.io/pod-deletion-cost"
 
-  /// Which pods a ReplicaSet ends first (GetDeletionCostFromPodAnnotations). A plus sign and zeros
-  /// in front are refused as well; what was there before is not looked at again.
+  /// Validates the annotation that orders ReplicaSet scale-down
+  /// (GetDeletionCostFromPodAnnotations). A plus sign and leading zeros are rejected. An unchanged
+  /// value is not checked.
   mutating func deletionCost(of object: JSONObject, replacing old: JSONObject? = nil) {
     let former = old?["metadata"]?["annotations"]?[Self.deletionCost]
     guard let text = object["metadata"]?["annotations"]?[Self.deletionCost]?.string,
@@ -224,7 +226,7 @@ extension Validator {
     }
   }
 
-  /// What a new pod must not have (ValidatePodCreate), beside what no pod must.
+  /// Validates the additional rules for a new pod (ValidatePodCreate).
   mutating func newPod(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
     within("spec") { validator in
@@ -240,7 +242,7 @@ extension Validator {
     }
   }
 
-  /// Only of pods: templates may name such images, and always could.
+  /// Rejects whitespace around image names. Templates are exempt for backward compatibility.
   private mutating func trimmedImages(of spec: JSONObject) {
     for list in ["containers", "initContainers"] {
       each(list, of: spec) { validator, container, _ in

@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// What an update may change in a pod's spec (ValidatePodUpdate).
+/// Validates updates of a pod's spec (ValidatePodUpdate).
 extension Validator {
   private static let immutableFieldsMessage = """
     pod updates may not change fields other than `spec.containers[*].image`,\
@@ -13,7 +13,7 @@ extension Validator {
 
   mutating func podUpdate(_ object: JSONObject, replacing old: JSONObject) {
     appArmorAnnotations(of: object, replacing: old)
-    // Whole pods are looked at where more than the metadata changes.
+    // If more than the metadata changes, the full pod validation checks the annotation.
     if object.without("metadata") == old.without("metadata") {
       deletionCost(of: object, replacing: old)
     }
@@ -24,7 +24,7 @@ extension Validator {
       where before[list]?.array?.count ?? 0 != after[list]?.array?.count ?? 0 {
         return validator.forbidden(list, "pod updates may not add or remove containers")
       }
-      // Beside what is said of any pod: Kubernetes tells this twice.
+      // The general pod validation also reports this; Kubernetes reports it twice.
       for list in ["containers", "initContainers"] {
         validator.each(list, of: after) { validator, container, _ in
           if (container["image"]?.string ?? "").isEmpty { validator.required("image") }
@@ -40,7 +40,7 @@ extension Validator {
       }
       let changed = Self.changedFields(after, before)
       guard !changed.isEmpty else { return }
-      // Kubernetes adds a diff here, which carries no contract.
+      // Kubernetes appends a diff here, whose format is not part of the API.
       validator.forbidden(
         nil, Self.immutableFieldsMessage + "\n" + changed.joined(separator: ", ") + "\n")
     }
@@ -58,7 +58,7 @@ extension Validator {
     }
   }
 
-  /// Each toleration stays, except for its seconds.
+  /// Existing tolerations are immutable, except for `tolerationSeconds`.
   private mutating func tolerationsUpdate(_ after: JSONObject, _ before: JSONObject) {
     let current = Set(
       (after["tolerations"]?.array ?? []).map { $0.object?.without("tolerationSeconds") })
@@ -69,10 +69,10 @@ extension Validator {
     }
   }
 
-  // MARK: - Pods behind a gate
+  // MARK: - Pods with scheduling gates
 
-  /// Until it is scheduled, a pod may be bound to fewer nodes (KEP 3838): by further labels, and by
-  /// further requirements within each term.
+  /// A gated pod may narrow its node selection (KEP 3838), by adding labels or adding requirements
+  /// to each term.
   private mutating func placementUpdate(_ after: JSONObject, _ before: JSONObject) {
     let labels = before["nodeSelector"]?.object ?? JSONObject()
     if labels.members.contains(where: { after["nodeSelector"]?[$0.name] != $0.value }) {
@@ -102,8 +102,8 @@ extension Validator {
     }
   }
 
-  /// The new term begins with the old one's requirements. An empty one matches nothing, and stays
-  /// empty.
+  /// Whether the new term starts with the old term's requirements. An empty term matches nothing
+  /// and must stay empty.
   private static func narrows(_ new: JSONValue, _ old: JSONValue) -> Bool {
     let lists = ["matchExpressions", "matchFields"]
     if lists.allSatisfy({ (old[$0]?.array ?? []).isEmpty }) {
@@ -112,14 +112,14 @@ extension Validator {
     return lists.allSatisfy { (new[$0]?.array ?? []).starts(with: old[$0]?.array ?? []) }
   }
 
-  /// The old affinity with the new one's for nodes; nil where nothing is left.
+  /// Returns the old affinity with the new node affinity, or nil if the result is empty.
   private static func withNodeAffinity(of after: JSONObject, _ before: JSONObject) -> JSONValue? {
     var affinity = before["affinity"]?.object ?? JSONObject()
     affinity["nodeAffinity"] = after["affinity"]?["nodeAffinity"]
     return affinity.isEmpty && after["affinity"] == nil ? nil : .object(affinity)
   }
 
-  /// Fields that differ once what may change is made the same.
+  /// Returns the fields that differ, ignoring the permitted changes.
   private static func changedFields(_ after: JSONObject, _ before: JSONObject) -> [String] {
     var munged = after
     for field in ["activeDeadlineSeconds", "tolerations"] { munged[field] = before[field] }

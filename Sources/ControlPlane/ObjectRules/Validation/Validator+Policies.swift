@@ -3,9 +3,9 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Admission policies and their bindings (apis/admissionregistration/validation).
+/// Validates admission policies and their bindings (apis/admissionregistration/validation).
 extension Validator {
-  /// Kubernetes has these limits.
+  /// Kubernetes' limits.
   private enum Limits {
     static let conditionsMax = 64
     static let auditAnnotationsMax = 20

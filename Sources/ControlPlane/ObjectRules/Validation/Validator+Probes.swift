@@ -1,7 +1,7 @@
 import JSON
 import Objects
 
-/// core/v1 Probe and Lifecycle.
+/// Validates core/v1 Probe and Lifecycle.
 extension Validator {
   mutating func probes(of container: JSONObject) {
     for field in ["livenessProbe", "readinessProbe", "startupProbe"] {
@@ -37,7 +37,7 @@ extension Validator {
     }
   }
 
-  /// A hook sleeps no longer than the pod has to end (validateSleepAction).
+  /// A sleep hook must not exceed the termination grace period (validateSleepAction).
   mutating func sleepActions(of spec: JSONObject) {
     guard let grace = spec["terminationGracePeriodSeconds"]?.int64 else { return }
     for list in ["initContainers", "containers"] {
@@ -56,7 +56,7 @@ extension Validator {
 
   private static let handlers = ["exec", "httpGet", "tcpSocket", "grpc", "sleep"]
 
-  /// Exactly one way to ask or to tell.
+  /// Requires exactly one handler type.
   private mutating func handler(_ handler: JSONObject) {
     var count = 0
     for field in Self.handlers {
@@ -104,7 +104,7 @@ extension Validator {
     }
   }
 
-  /// A port's number, or its name.
+  /// Validates a port number or name.
   private mutating func port(_ field: String, of parent: JSONObject) {
     switch IntOrString(json: parent[field]) {
     case .string(let name): invalid(field, name, NameSyntax.validatePortName(name))

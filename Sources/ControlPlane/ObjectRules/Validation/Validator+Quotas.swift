@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// ResourceQuota, LimitRange and PriorityClass.
+/// Validates ResourceQuota, LimitRange and PriorityClass.
 extension Validator {
   mutating func resourceQuota(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
@@ -84,7 +84,7 @@ extension Validator {
     selectorOperator(of: expression)
   }
 
-  /// Whether a quota with this scope may bound the resource (IsResourceQuotaScopeValidForResource).
+  /// Whether a quota with this scope may limit the resource (IsResourceQuotaScopeValidForResource).
   private static func isValidResource(_ resource: String, in scope: String) -> Bool {
     let amounts = [
       "cpu", "memory", "limits.cpu", "limits.memory", "requests.cpu", "requests.memory",
@@ -165,7 +165,7 @@ extension Validator {
     }
   }
 
-  /// A smaller amount must not be above a larger one.
+  /// Checks that min, default request, default and max are in ascending order.
   private mutating func limitOrder(of name: String, _ amount: (String) -> Quantity?) {
     let descriptions = [
       "min": "min value", "max": "max value", "default": "default value",

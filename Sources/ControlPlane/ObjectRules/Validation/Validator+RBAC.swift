@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// rbac.authorization.k8s.io/v1 (apis/rbac/validation).
+/// Validates rbac.authorization.k8s.io/v1 (apis/rbac/validation).
 extension Validator {
   static let rbacGroup = "rbac.authorization.k8s.io"
 
@@ -19,7 +19,7 @@ extension Validator {
       validator.each(field, of: rule) { validator, selector, _ in
         let known = validator.errors.count
         validator.labelSelector(selector)
-        // Go cannot make a selector of it either, and shows what it has: nothing.
+        // Kubernetes also fails to convert the selector, and prints the nil result.
         if validator.errors.count > known {
           validator.invalid(nil, "null", "invalid label selector.")
         }

@@ -3,9 +3,9 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// resource.k8s.io/v1 DeviceClass, ResourceClaim and ResourceClaimTemplate.
+/// Validates resource.k8s.io/v1 DeviceClass, ResourceClaim and ResourceClaimTemplate.
 extension Validator {
-  /// The limit of most lists in these kinds.
+  /// The maximum length of most lists in these kinds.
   private static let listMax = 32
 
   mutating func deviceClass(_ object: JSONObject) {

@@ -3,7 +3,7 @@ import CEL
 import JSON
 import Objects
 
-/// resource.k8s.io/v1 ResourceSlice.
+/// Validates resource.k8s.io/v1 ResourceSlice.
 extension Validator {
   private static let nodeFields = ["nodeName", "nodeSelector", "allNodes"]
 

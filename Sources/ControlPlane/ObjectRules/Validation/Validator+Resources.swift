@@ -1,7 +1,7 @@
 import JSON
 import Objects
 
-/// core/v1 ResourceRequirements (ValidateContainerResourceRequirements).
+/// Validates core/v1 ResourceRequirements (ValidateContainerResourceRequirements).
 extension Validator {
   mutating func resources(_ resources: JSONObject) {
     let limits = resources["limits"]?.object ?? JSONObject()
@@ -43,7 +43,8 @@ extension Validator {
     }
   }
 
-  /// A pod's own `resources`, which must cover those of its containers (validatePodResources).
+  /// Validates pod-level `resources`, which must cover those of the containers
+  /// (validatePodResources).
   mutating func podResources(_ podLevel: JSONObject, of spec: JSONObject) {
     if podLevel["claims"]?.array?.isEmpty == false {
       forbidden("claims", "claims may not be set for Resources at pod-level")
@@ -76,7 +77,7 @@ extension Validator {
     }
   }
 
-  /// Checks the resources that a pod's runtime uses.
+  /// Validates the resource overhead of a pod's runtime.
   mutating func overhead(_ field: String, of parent: JSONObject) {
     quantities(field, of: parent)
     for member in parent[field]?.object?.members ?? [] {

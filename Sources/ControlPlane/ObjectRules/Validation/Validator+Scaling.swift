@@ -2,7 +2,8 @@ import Base
 import JSON
 import Objects
 
-/// autoscaling/v2 (pkg/apis/autoscaling/validation) and policy/v1 (pkg/apis/policy/validation).
+/// Validates autoscaling/v2 (pkg/apis/autoscaling/validation) and policy/v1
+/// (pkg/apis/policy/validation).
 extension Validator {
   mutating func horizontalPodAutoscaler(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
@@ -64,7 +65,7 @@ extension Validator {
     let type = metric["type"]?.string ?? ""
     if type.isEmpty { required("type", "must specify a metric source type") }
     let known = Self.sources.map(\.type)
-    // Kubernetes tells it once for the type and once for what should come with it.
+    // Kubernetes reports this twice: once for the type and once for its source field.
     if !known.contains(type) {
       unsupported("type", type, known)
       unsupported("type", type, known)

@@ -1,7 +1,7 @@
 import JSON
 import Objects
 
-/// meta/v1 LabelSelector and core/v1 NodeSelector.
+/// Validates meta/v1 LabelSelector and core/v1 NodeSelector.
 extension Validator {
   static let valuesRequiredMessage = "must be specified when `operator` is 'In' or 'NotIn'"
   static let valuesForbiddenMessage =
@@ -28,7 +28,7 @@ extension Validator {
     }
   }
 
-  /// The key of a label.
+  /// Validates a label key.
   mutating func labelName(_ field: String, of parent: JSONObject) {
     let name = parent[field]?.string ?? ""
     invalid(field, name, NameSyntax.validateQualifiedName(name))
@@ -111,7 +111,7 @@ extension Validator {
     ifObject("labelSelector", of: term) { $0.labelSelector($1) }
     ifObject("namespaceSelector", of: term) { $0.labelSelector($1) }
     for field in ["matchLabelKeys", "mismatchLabelKeys"] { labelKeys(field, of: term) }
-    // Errors of these name the field, not the element.
+    // These errors have the path of the field, not of the element.
     for case .string(let namespace) in term["namespaces"]?.array ?? [] {
       invalid("namespace", namespace, NameSyntax.validateLabel(namespace))
     }

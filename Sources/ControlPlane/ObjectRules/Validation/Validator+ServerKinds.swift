@@ -1,7 +1,7 @@
 import JSON
 import Objects
 
-/// APIService and RuntimeClass.
+/// Validates APIService and RuntimeClass.
 extension Validator {
   mutating func apiService(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()

@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// core/v1 Service (ValidateService).
+/// Validates core/v1 Service (ValidateService).
 extension Validator {
   static let protocols = ["SCTP", "TCP", "UDP"]
   private static let onlyLoadBalancers = "may only be used when `type` is 'LoadBalancer'"
@@ -77,7 +77,7 @@ extension Validator {
     }
   }
 
-  /// A port's number or its name; absent counts as 0.
+  /// Validates a port number or name. A missing port counts as 0.
   mutating func portNumberOrName(_ field: String, of parent: JSONObject) {
     switch IntOrString(json: parent[field]) ?? .int(0) {
     case .int(let number): portNumber(field, Int64(number))
@@ -118,8 +118,8 @@ extension Validator {
     invalid(field, text, AddressSyntax.invalidAddressMessage)
   }
 
-  /// Addresses that mean something else on every host (ValidateNonSpecialIP). What lies on a node
-  /// may have the node's own: all nodes of one host are reached by its loopback.
+  /// Rejects addresses whose meaning depends on the host (ValidateNonSpecialIP). An endpoint on a
+  /// node may use loopback, because nodes that share a host are reached through it.
   mutating func nonSpecialAddress(
     _ text: String, _ field: String? = nil, isOnNode: Bool = false
   ) {
@@ -154,7 +154,7 @@ extension Validator {
 
   private mutating func loadBalancing(_ spec: ServiceSpecFields) {
     let isBalanced = spec.type == "LoadBalancer"
-    // As Kubernetes has it: with a capital letter.
+    // Kubernetes capitalizes this field name in errors.
     let ranges = "LoadBalancerSourceRanges"
     let networks = spec.json["loadBalancerSourceRanges"]?.array ?? []
     if !networks.isEmpty, !isBalanced { forbidden(ranges, Self.onlyLoadBalancers) }
@@ -218,7 +218,7 @@ extension Validator {
           "loadBalancerClass", spec.json["loadBalancerClass"]?.string ?? "",
           "may not change once set")
       }
-      // As Kubernetes has it: an update is held against this twice.
+      // Kubernetes validates this twice for an update.
       validator.loadBalancerClass(spec)
     }
   }

@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// PersistentVolumeClaims and PersistentVolumes (pkg/apis/core/validation).
+/// Validates PersistentVolumeClaims and PersistentVolumes (pkg/apis/core/validation).
 extension Validator {
   private static let accessModes = [
     "ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod",
@@ -87,12 +87,12 @@ extension Validator {
       }
       spec["volumeAttributesClassName"] = before["volumeAttributesClassName"]
     }
-    // A claim that came before there was a default class may get one later.
+    // A claim that was created before a default class existed may get one later.
     if before["storageClassName"]?.string == nil, (before["volumeName"]?.string ?? "").isEmpty {
       spec["storageClassName"] = before["storageClassName"]
     }
     if spec != before {
-      // Kubernetes adds a diff here, which carries no contract.
+      // Kubernetes appends a diff here, whose format is not part of the API.
       let names = Set((spec.members + before.members).map(\.name)).sorted()
       let changed = names.filter { spec[$0] != before[$0] }
       forbidden("spec", Self.claimImmutableMessage + "\n" + changed.joined(separator: ", ") + "\n")
@@ -107,7 +107,8 @@ extension Validator {
     }
   }
 
-  /// Quotas count a claim in the class of its beta annotation, so that may only move to the spec.
+  /// Quotas count a claim under the class in its beta annotation, so the annotation may only move
+  /// to the spec.
   private mutating func claimClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let name = "volume.beta.kubernetes.io/storage-class"
     let before = old["metadata"]?["annotations"]?[name]
@@ -120,7 +121,7 @@ extension Validator {
 
   // MARK: - PersistentVolume
 
-  /// In the order in which Kubernetes looks at them.
+  /// The volume sources, in the order in which Kubernetes checks them.
   private static let volumeSources = [
     "hostPath", "gcePersistentDisk", "awsElasticBlockStore", "glusterfs", "flocker", "nfs", "rbd",
     "quobyte", "cephfs", "iscsi", "cinder", "fc", "flexVolume", "azureFile", "vsphereVolume",

@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// The kinds of storage.k8s.io/v1.
+/// Validates the kinds of storage.k8s.io/v1.
 extension Validator {
   mutating func storageClass(_ object: JSONObject) {
     let provisioner = object["provisioner"]?.string ?? ""
@@ -29,7 +29,7 @@ extension Validator {
   }
 
   mutating func storageClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    // The built-in class comes back as soon as it is deleted, so only an update can replace it.
+    // The built-in class is recreated as soon as it is deleted, so only an update can replace it.
     let isBuiltIn =
       old["metadata"]?["name"]?.string == DefaultStorageClass.builtIn
       && old["provisioner"]?.string == DefaultStorageClass.builtInProvisioner

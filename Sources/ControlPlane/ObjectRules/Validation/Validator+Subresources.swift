@@ -2,9 +2,9 @@ import Base
 import JSON
 import Objects
 
-/// What a write through a subresource may make of an object.
+/// Validates writes through subresources.
 extension Validator {
-  /// A namespace's own finalizers (ValidateNamespaceFinalizeUpdate).
+  /// Validates a namespace's `spec.finalizers` (ValidateNamespaceFinalizeUpdate).
   mutating func namespaceFinalizers(_ object: JSONObject) {
     within("spec") { validator in
       guard let spec = object["spec"]?.object else { return }
@@ -20,14 +20,15 @@ extension Validator {
 
   // MARK: - Ephemeral containers
 
-  /// All that such a container may say (core/v1 EphemeralContainer).
+  /// The fields that an ephemeral container may set (core/v1 EphemeralContainer).
   private static let ephemeralFields: Set<String> = [
     "args", "command", "env", "envFrom", "image", "imagePullPolicy", "name",
     "securityContext", "stdin", "stdinOnce", "targetContainerName", "terminationMessagePath",
     "terminationMessagePolicy", "tty", "volumeDevices", "volumeMounts", "workingDir",
   ]
 
-  /// They are added, never changed or removed (ValidatePodEphemeralContainersUpdate).
+  /// Ephemeral containers may be added, but never changed or removed
+  /// (ValidatePodEphemeralContainersUpdate).
   mutating func ephemeralContainers(_ object: JSONObject, replacing old: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
     let volumes = PodVolumeNames(of: spec)
@@ -78,7 +79,8 @@ extension Validator {
 
   private static let resizable: Set<String> = ["cpu", "memory"]
 
-  /// Only CPU and memory, within the pod's class of service (ValidatePodResize).
+  /// Only CPU and memory may change, and the pod's QoS class must stay the same
+  /// (ValidatePodResize).
   mutating func resize(_ object: JSONObject, replacing old: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
     let before = old["spec"]?.object ?? JSONObject()

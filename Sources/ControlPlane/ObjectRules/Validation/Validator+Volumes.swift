@@ -2,9 +2,9 @@ import Base
 import JSON
 import Objects
 
-/// core/v1 Volume. The sources of storage vendors are only counted.
+/// Validates core/v1 Volume. Vendor-specific sources are only counted, not validated.
 extension Validator {
-  /// In the order in which Kubernetes looks at them.
+  /// The volume sources, in the order in which Kubernetes checks them.
   private static let sources = [
     "emptyDir", "hostPath", "gitRepo", "gcePersistentDisk", "awsElasticBlockStore", "secret",
     "nfs", "iscsi", "glusterfs", "flocker", "persistentVolumeClaim", "rbd", "cinder", "cephfs",
@@ -13,7 +13,7 @@ extension Validator {
     "csi", "ephemeral", "image",
   ]
 
-  /// Gives those that containers may use.
+  /// Validates the volumes, and returns those that containers may use.
   mutating func volumes(of spec: JSONObject) -> PodVolumeNames {
     var volumes = PodVolumeNames()
     each("volumes", of: spec) { validator, volume, _ in
@@ -44,7 +44,7 @@ extension Validator {
     if count == 0 { required(nil, "must specify a volume type") }
   }
 
-  /// One source of a volume, within its field.
+  /// Validates one volume source. The current path must be its field.
   mutating func volumeSource(_ field: String, _ source: JSONObject) {
     switch field {
     case "emptyDir":
@@ -96,7 +96,7 @@ extension Validator {
     invalid(field, mode, "must be a number between 0 and 0777 (octal), both inclusive")
   }
 
-  /// Which keys become which files.
+  /// Validates the mapping of keys to files.
   private mutating func files(of source: JSONObject) {
     mode("defaultMode", of: source)
     each("items", of: source) { validator, item, _ in
@@ -105,7 +105,8 @@ extension Validator {
     }
   }
 
-  /// validateLocalNonReservedPath: below the volume, and none of the agent's own names.
+  /// A path must stay inside the volume and not use the node agent's reserved names
+  /// (validateLocalNonReservedPath).
   private mutating func file(_ item: JSONObject) {
     let path = item["path"]?.string ?? ""
     if path.isEmpty {
@@ -175,7 +176,7 @@ extension Validator {
     }
   }
 
-  /// No two files of a volume have one path. Kubernetes names the volume, not the source.
+  /// Rejects duplicate file paths. Kubernetes reports the path of the volume, not of the source.
   private mutating func projectedPaths(of volume: JSONObject) {
     var paths: Set<String> = []
     for source in volume["sources"]?.array ?? [] {

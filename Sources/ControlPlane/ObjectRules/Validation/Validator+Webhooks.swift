@@ -3,7 +3,7 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// admissionregistration.k8s.io/v1 (apis/admissionregistration/validation).
+/// Validates admissionregistration.k8s.io/v1 webhooks (apis/admissionregistration/validation).
 extension Validator {
   mutating func webhooks(_ object: JSONObject) {
     var names: Set<String> = []

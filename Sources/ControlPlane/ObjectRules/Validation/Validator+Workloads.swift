@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// apps/v1 (pkg/apis/apps/validation).
+/// Validates apps/v1 (pkg/apis/apps/validation).
 extension Validator {
   mutating func deployment(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
@@ -39,7 +39,7 @@ extension Validator {
         (selector["matchLabels"]?.object ?? JSONObject()).isEmpty
         && (selector["matchExpressions"]?.array ?? []).isEmpty
       if isEmpty {
-        // Of replica sets too: Kubernetes shares the text.
+        // Kubernetes uses the same message for ReplicaSets.
         report(
           .invalid, "selector", value: GoText.structure("v1.LabelSelector", spec["selector"]),
           "empty selector is invalid for deployment")
@@ -68,7 +68,7 @@ extension Validator {
     }
   }
 
-  /// A template's pods must be the ones that their owner looks for.
+  /// The template's labels must match the owner's selector.
   mutating func templateLabels(_ meta: JSONObject, selectedBy selector: LabelSelector) {
     guard !selector.isEverything else { return }
     var labels: [String: String] = [:]
@@ -81,10 +81,10 @@ extension Validator {
       "`selector` does not match template `labels`")
   }
 
-  /// ValidatePodTemplateSpec, within the template.
+  /// Validates a pod template (ValidatePodTemplateSpec). The current path must be the template.
   mutating func podTemplate(_ template: JSONObject) {
     let meta = template["metadata"]?.object ?? JSONObject()
-    // As Kubernetes has it: without `metadata` in the path.
+    // Kubernetes omits `metadata` from these paths.
     labels("labels", of: meta)
     annotations(of: meta)
     let podSpec = template["spec"]?.object ?? JSONObject()
@@ -97,7 +97,7 @@ extension Validator {
     }
   }
 
-  /// Its pods run until they are told not to.
+  /// Requires a template for long-running pods: restart policy Always and no deadline.
   mutating func longRunningTemplate(_ template: JSONObject, _ kind: String) {
     let podSpec = template["spec"]
     within("spec") { validator in
@@ -183,7 +183,8 @@ extension Validator {
 
   // MARK: - Status
 
-  /// ValidateDeploymentStatus and ValidateReplicaSetStatus: counters and what bounds them.
+  /// Validates the counters and their upper bounds (ValidateDeploymentStatus,
+  /// ValidateReplicaSetStatus).
   mutating func workloadStatus(_ status: JSONObject, counters: [String]) {
     for counter in counters + ["observedGeneration", "collisionCount"] {
       nonnegative(counter, of: status)

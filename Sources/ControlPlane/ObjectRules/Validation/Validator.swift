@@ -2,20 +2,20 @@ import Base
 import JSON
 import Objects
 
-/// Walks an object and collects what is wrong with it, each with the path of its field, in
-/// Kubernetes' words (apimachinery field.ErrorList, apis/core/validation).
+/// Traverses an object and collects its validation errors, with field paths and Kubernetes'
+/// messages (apimachinery field.ErrorList, apis/core/validation).
 ///
-/// Fields of another type than their own count as absent: the schema's check tells of them. Paths
-/// are kept as parts and put together only for an error, because most objects have none.
+/// A field of the wrong type counts as absent, because the schema check reports it. Paths are
+/// stored as components and joined only for an error, because most objects have none.
 struct Validator {
-  /// At most `errorsMax`: nobody reads more, and an object can be wrong in very many places.
+  /// At most `errorsMax` errors are collected, because an object can have very many.
   private(set) var errors: [FieldError] = []
   private static let errorsMax = 256
   private var path: [Part] = []
-  /// The version that the writer of a new object speaks: few rules differ by it.
+  /// The API version that the client sent for a new object. A few rules depend on it.
   var apiVersion = ""
-  /// The object before an update, with its defaults; nil for a new one. A few fields only matter
-  /// when they change.
+  /// The object before an update, with defaults applied, or nil for a new object. Some fields are
+  /// validated only when they change.
   var old: JSONObject?
 
   private enum Part {
@@ -24,35 +24,35 @@ struct Validator {
     case key(String)
   }
 
-  // MARK: - Where
+  // MARK: - Field paths
 
   // Hundreds of rules call these methods. Inlined, they would be a quarter of the target's code.
   @inline(never) private mutating func push(_ part: Part) { path.append(part) }
 
   @inline(never) private mutating func pop() { path.removeLast() }
 
-  /// Looks at a member of the present field.
+  /// Runs `body` at a member of the current field.
   mutating func within(_ field: String, _ body: (inout Validator) -> Void) {
     push(.field(field))
     body(&self)
     pop()
   }
 
-  /// Looks at an entry of a map.
+  /// Runs `body` at an entry of a map.
   mutating func within(key: String, _ body: (inout Validator) -> Void) {
     push(.key(key))
     body(&self)
     pop()
   }
 
-  /// Looks at an element of a list.
+  /// Runs `body` at an element of a list.
   mutating func within(index: Int, _ body: (inout Validator) -> Void) {
     push(.index(index))
     body(&self)
     pop()
   }
 
-  /// Looks at the member, where it is an object.
+  /// Runs `body` at a member, if it is an object.
   mutating func ifObject(
     _ field: String, of parent: JSONObject, _ body: (inout Validator, JSONObject) -> Void
   ) {
@@ -60,7 +60,7 @@ struct Validator {
     within(field) { body(&$0, object) }
   }
 
-  /// Looks at each element of a list; one that is no object counts as empty.
+  /// Runs `body` for each element of a list. An element that is not an object counts as empty.
   mutating func each(
     _ field: String, of parent: JSONObject, _ body: (inout Validator, JSONObject, Int) -> Void
   ) {
@@ -74,7 +74,7 @@ struct Validator {
     pop()
   }
 
-  /// Looks at each text of a list.
+  /// Runs `body` for each string in a list.
   mutating func eachString(
     _ field: String, of parent: JSONObject, _ body: (inout Validator, String) -> Void
   ) {
@@ -89,9 +89,10 @@ struct Validator {
     pop()
   }
 
-  // MARK: - What
+  // MARK: - Errors
 
-  /// An error of the present field, or of its member `field`; `value` as Go prints it.
+  /// Reports an error for the current field or its member `field`. `value` is formatted as Go
+  /// prints it.
   mutating func report(
     _ type: FieldError.ErrorType, _ field: String? = nil, value: @autoclosure () -> String? = nil,
     _ detail: String = ""
@@ -107,12 +108,13 @@ struct Validator {
     errors.append(FieldError(path: pathText(field), type: type, value: value, detail: detail))
   }
 
-  /// Takes errors whose paths are whole already.
+  /// Adds errors that already have complete paths.
   mutating func add(_ found: [FieldError]) {
     errors += found.prefix(max(0, Self.errorsMax - errors.count))
   }
 
-  /// Drops the errors at `position` and behind it that are among these, each once.
+  /// Removes the errors from index `position` on that also occur in `former`, once for each
+  /// occurrence.
   mutating func removeExistingErrors(_ former: [FieldError], from position: Int) {
     var former = former
     errors =
@@ -144,7 +146,7 @@ struct Validator {
     report(.invalid, field, value: String(number), detail)
   }
 
-  /// One error for each complaint about the text.
+  /// Reports one error for each message.
   @inline(never)
   mutating func invalid(_ field: String? = nil, _ text: String, _ messages: [String]) {
     for message in messages { invalid(field, text, message) }
@@ -169,15 +171,15 @@ struct Validator {
     "supported values: " + values.map(GoText.quoted).joined(separator: ", ")
   }
 
-  // MARK: - Often asked
+  // MARK: - Common checks
 
-  /// A text that is one of these, where the field is there.
+  /// If the field is present, requires one of the supported values.
   mutating func oneOf(_ supported: [String], _ field: String, of parent: JSONObject) {
     guard let text = parent[field]?.string, !supported.contains(text) else { return }
     unsupported(field, text, supported)
   }
 
-  /// A text that is one of these; defaults have filled it, so that only nonsense leaves it empty.
+  /// Requires the field, with one of the supported values. Defaulting has normally set it.
   mutating func requiredOneOf(_ supported: [String], _ field: String, of parent: JSONObject) {
     let text = parent[field]?.string ?? ""
     if text.isEmpty { required(field) } else { oneOf(supported, field, of: parent) }

@@ -1,8 +1,8 @@
-/// What admission tells beside its decision, be that yes or no.
+/// The warnings and audit annotations from admission, whether it allows or denies the request.
 public struct AdmissionNotes: Hashable, Sendable {
-  /// The client gets each of these in a `Warning` field.
+  /// Each is sent to the client in a `Warning` header.
   public var warnings: [String] = []
-  /// The audit log gets these, by their keys.
+  /// The annotations for the audit log.
   public var auditAnnotations: [String: String] = [:]
 
   public init() {}

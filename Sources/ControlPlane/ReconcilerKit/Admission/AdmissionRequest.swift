@@ -1,26 +1,26 @@
 public import JSON
 public import Objects
 
-/// What webhooks and policies are asked about (admission/v1 AdmissionRequest).
+/// The request that is passed to admission webhooks and policies (admission/v1 AdmissionRequest).
 public struct AdmissionRequest: Sendable {
   public let operation: Operation
-  /// This is the resource in the version that the client speaks.
+  /// The resource, in the API version that the client uses.
   public let resource: Kind
-  /// It is empty for the object itself.
+  /// The subresource, or empty for the object itself.
   public var subresource = ""
-  /// The objects have this kind if it is not the resource's own, such as Scale or Eviction.
+  /// The kind of the objects if it differs from the resource's kind, such as Scale or Eviction.
   public var documentKind: Kind?
-  /// It is empty for a resource of the whole cluster. A namespace has its own name here.
+  /// Empty for a cluster-scoped resource. For a Namespace object, its own name.
   public var namespace = ""
   public var name = ""
-  /// This is an authentication/v1 UserInfo.
+  /// The requesting user, as an authentication/v1 UserInfo.
   public var user = JSONValue.object(JSONObject())
   public var isDryRun = false
-  /// These are the members of the operation's options, such as `fieldManager`.
+  /// The fields of the operation's options, such as `fieldManager`.
   public var options = JSONObject()
-  /// It is nil for a deletion.
+  /// The new object. Nil for a delete.
   public var object: JSONObject?
-  /// It is nil for a creation and for a connection.
+  /// The existing object. Nil for a create or a connect.
   public var oldObject: JSONObject?
 
   public enum Operation: String, Sendable {
@@ -35,8 +35,8 @@ public struct AdmissionRequest: Sendable {
     self.resource = resource
   }
 
-  /// Returns a review's `request`, without its uid and its objects, for a webhook or a policy that
-  /// speaks this version of the resource.
+  /// Returns the `request` of an AdmissionReview, without the uid and the objects, for a webhook or
+  /// policy that uses the given version of the resource.
   func attributes(in version: Kind) -> JSONObject {
     var json = JSONObject()
     json["kind"] = Self.groupVersion(of: documentKind ?? version, "kind", \.name)
@@ -75,7 +75,8 @@ public struct AdmissionRequest: Sendable {
   }
 }
 
-/// A request whose objects are in the version that a webhook's or a policy's rules name.
+/// A request whose objects are converted to the version that the rules of a webhook or policy
+/// match.
 public struct VersionedRequest: Sendable {
   public let request: AdmissionRequest
   public let version: Kind

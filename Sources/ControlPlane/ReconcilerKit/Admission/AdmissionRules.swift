@@ -2,16 +2,16 @@ import Base
 import JSON
 public import Objects
 
-/// The cluster's webhooks and policies, each compiled once when it is written.
+/// The cluster's admission webhooks and policies. Each is compiled once, when it is written.
 public struct AdmissionRules: Sendable {
-  /// They are in the order in which they are called: by their configurations' names.
+  /// The webhooks in call order: sorted by configuration name.
   public private(set) var mutating: [Webhook] = []
   public private(set) var validating: [Webhook] = []
   public private(set) var validatingPolicies = BoundPolicies()
   public private(set) var mutatingPolicies = BoundPolicies()
 
-  /// These kinds configure admission. Their own objects are never shown to a webhook or a policy,
-  /// so that a dead webhook can be removed.
+  /// The kinds that configure admission. Their objects are never passed to a webhook or policy, so
+  /// that a broken webhook can be removed.
   public static let kinds: [Kind] = [
     .mutatingWebhookConfiguration, .validatingAdmissionPolicy, .validatingAdmissionPolicyBinding,
     .validatingWebhookConfiguration, .mutatingAdmissionPolicy, .mutatingAdmissionPolicyBinding,
@@ -28,7 +28,7 @@ public struct AdmissionRules: Sendable {
     kind.group == "admissionregistration.k8s.io" && kinds.contains(kind)
   }
 
-  /// Takes note of an object that came or changed, or with nil of one that went.
+  /// Records an added or changed object, or a deletion if `object` is nil.
   public mutating func update(_ key: ObjectKey, _ object: StoredObject?) {
     guard Self.isConfiguration(key.kind) else { return }
     let json = object?.json
@@ -57,7 +57,7 @@ public struct AdmissionRules: Sendable {
 
 /// The policies of one kind, and their bindings.
 public struct BoundPolicies: Sendable {
-  /// The policies that have a binding. Policies and bindings are in the order of their names.
+  /// The policies that have a binding. Policies and bindings are sorted by name.
   public private(set) var bound: [(policy: Policy, bindings: [PolicyBinding])] = []
   private var policies: [String: Policy] = [:]
   private var bindings: [String: PolicyBinding] = [:]

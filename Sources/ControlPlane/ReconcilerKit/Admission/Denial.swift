@@ -1,17 +1,17 @@
 public import JSON
 import Objects
 
-/// The Status with which a webhook or a policy ends a request.
+/// The Status with which a webhook or policy rejects a request.
 public struct Denial: Error, Hashable, Sendable {
-  /// This is HTTP's code, from 400 to 599.
+  /// The HTTP status code, from 400 to 599.
   public let code: Int
-  /// This is a meta/v1 StatusReason, or empty.
+  /// A meta/v1 StatusReason, or empty.
   public let reason: String
   public let message: String
-  /// These are meta/v1 StatusDetails.
+  /// A meta/v1 StatusDetails.
   public let details: JSONObject?
 
-  /// Reads a meta/v1 Status. A code that tells of no failure becomes 400.
+  /// Parses a meta/v1 Status. A code that is not an error code becomes 400.
   public init(status: JSONValue) {
     let code = status["code"]?.int64 ?? 0
     self.code = (400...599).contains(code) ? Int(code) : 400
@@ -20,7 +20,7 @@ public struct Denial: Error, Hashable, Sendable {
     details = status["details"]?.object
   }
 
-  /// Words the refusal of a request as Kubernetes' `admission.NewForbidden` does.
+  /// Formats the rejection of a request like Kubernetes' `admission.NewForbidden`.
   public init(
     forbidding request: AdmissionRequest, _ text: String, reason: String = "Forbidden",
     includesCause: Bool = false

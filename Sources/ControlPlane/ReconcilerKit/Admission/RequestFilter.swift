@@ -1,12 +1,12 @@
 import JSON
 public import Objects
 
-/// Says which requests a webhook, a policy or a binding is for: by rules about resources, and by
-/// the labels of the object and of its namespace.
+/// Selects the requests that a webhook, policy or binding applies to, by resource rules and by the
+/// labels of the object and its namespace.
 public struct RequestFilter: Sendable {
   private let rules: [Rule]
   private let exclusions: [Rule]
-  /// A binding without rules leaves the choice to its policy.
+  /// True for a binding without rules: only the rules of its policy apply.
   private let matchesAnyResource: Bool
   private let matchesEquivalents: Bool
   private let objectSelector: LabelSelector
@@ -48,7 +48,7 @@ public struct RequestFilter: Sendable {
     }
   }
 
-  /// Reads a webhook, a policy's `matchConstraints` or a binding's `matchResources`.
+  /// Parses a webhook, a policy's `matchConstraints` or a binding's `matchResources`.
   init(_ json: JSONValue?, rulesField: String, needsRules: Bool = true) {
     rules = (json?[rulesField]?.array ?? []).map(Rule.init)
     exclusions = (json?["excludeResourceRules"]?.array ?? []).map(Rule.init)
@@ -58,8 +58,8 @@ public struct RequestFilter: Sendable {
     namespaceSelector = LabelSelector(admissionSelector: json?["namespaceSelector"])
   }
 
-  /// Returns the version of the resource under which the rules take the request, or nil if they do
-  /// not. `equivalents` are all versions in which the resource is served.
+  /// Returns the version of the resource for which the rules match the request, or nil if they do
+  /// not match. `equivalents` are all served versions of the resource.
   public func version(for request: AdmissionRequest, among equivalents: [Kind]) -> Kind? {
     guard version(by: exclusions, request, equivalents) == nil else { return nil }
     return matchesAnyResource ? request.resource : version(by: rules, request, equivalents)
@@ -73,7 +73,7 @@ public struct RequestFilter: Sendable {
     return rules.lazy.compactMap { rule in others.first { rule.matches(request, as: $0) } }.first
   }
 
-  /// Tells whether the new or the old object has the labels that are asked for.
+  /// Returns whether the object selector matches the new or the old object.
   public func selectsObject(of request: AdmissionRequest) -> Bool {
     guard !objectSelector.isEverything else { return true }
     guard request.operation != .connect else { return false }
@@ -82,7 +82,7 @@ public struct RequestFilter: Sendable {
     }
   }
 
-  /// Tells whether a rule names the kind's own resource without a wildcard.
+  /// Returns whether a rule lists the kind's main resource without a wildcard.
   func matchesExplicitly(_ kind: Kind) -> Bool {
     rules.contains { rule in
       rule.groups.contains(kind.group) && rule.versions.contains(kind.version)
@@ -92,8 +92,8 @@ public struct RequestFilter: Sendable {
 }
 
 extension LabelSelector {
-  /// An absent selector takes everything. So does one that cannot be read, which only an older
-  /// release can have stored: a guard must not be passed because it is damaged.
+  /// A missing selector matches everything. So does an invalid one, which only an older release can
+  /// have stored: an admission check must not be skipped because its selector is broken.
   init(admissionSelector json: JSONValue?) {
     self = json?.object == nil ? .everything : (try? LabelSelector(json: json)) ?? .everything
   }

@@ -4,36 +4,37 @@ public import Objects
 
 /// A set of objects that `ClusterView` indexes by a field of their content.
 public enum ObjectGroup: Hashable, Sendable {
-  /// The pods that name this PersistentVolumeClaim, ResourceClaim or ResourceClaimTemplate.
+  /// The pods that refer to this PersistentVolumeClaim, ResourceClaim or ResourceClaimTemplate.
   case users(ofClaim: ObjectKey)
   /// The ResourceClaims that are reserved for a pod with this name.
   case reservedClaims(pod: ObjectKey)
   /// The ResourceClaims that have a device of this pool.
   case allocatedClaims(driver: String, pool: String)
-  /// The ResourceSlices of this node. An empty name stands for those of no single node.
+  /// The ResourceSlices of this node. An empty name selects the slices that belong to no single
+  /// node.
   case slices(node: String)
   /// The ResourceSlices of this pool.
   case pool(driver: String, name: String)
-  /// The volumes whose `claimRef` has the claim's name, with whatever uid.
+  /// The volumes whose `claimRef` has the claim's name, regardless of the uid.
   case volumes(referencing: ObjectKey)
   /// The volumes without a `claimRef`.
   case freeVolumes
   /// The claims with this `volumeName`.
   case claims(referencing: String)
-  /// The PersistentVolumes that refer to this CSI volume, and the nodes' orders for it.
+  /// The PersistentVolumes that refer to this CSI volume, and the nodes' desired state for it.
   case csiVolume(CSIVolumeID)
   /// The VolumeAttachments of the PersistentVolume with this name.
   case attachments(ofVolume: String)
-  /// The Services that name this cluster IP in its canonical form.
+  /// The Services that have this cluster IP, in canonical form.
   case servicesWithAddress(String)
-  /// The Services that name this node port.
+  /// The Services that use this node port.
   case servicesWithNodePort(Int64)
-  /// The Services that name a cluster IP in any other form, such as `010.96.0.7`.
+  /// The Services that have a cluster IP in non-canonical form, such as `010.96.0.7`.
   case servicesWithNonCanonicalAddresses
   /// The Deployments of a namespace that react when their ConfigMaps or Secrets change.
   case deploymentsWatchingConfig(namespace: String)
-  /// The Ingresses, Gateways and routes that name this Service, Secret or Gateway. For a
-  /// Namespace, the Ingresses of other namespaces that name an object in it.
+  /// The Ingresses, Gateways and routes that refer to this Service, Secret or Gateway. For a
+  /// Namespace, the Ingresses in other namespaces that refer to an object in it.
   case ingresses(referencing: ObjectKey)
   /// The Namespaces with the annotation of `HostReservations`.
   case namespacesReservingHosts
@@ -45,7 +46,7 @@ public enum ObjectGroup: Hashable, Sendable {
   case tokenSecrets(account: ObjectKey)
   /// The grants of all nodes for objects of a namespace.
   case grants(namespace: String)
-  /// The reports of all nodes' proxies.
+  /// The status reports of all node proxies.
   case proxyReports
   /// The reports of the node agents that do not enforce NetworkPolicies.
   case reportsWithoutPolicies
@@ -172,15 +173,15 @@ public enum ObjectGroup: Hashable, Sendable {
 }
 
 extension StoredObject {
-  /// Whether a node's report says that its agent enforces NetworkPolicies.
+  /// Whether a node's report states that its agent enforces NetworkPolicies.
   public var enforcesNetworkPolicies: Bool { json["isolation"]?["networkPolicies"] == true }
 
-  /// The CSI volume that a node's volume order is about.
+  /// The CSI volume that a node's desired volume state refers to.
   public var desiredCSIVolume: CSIVolumeID? {
     json["volume"]?.string.flatMap(CSIVolumeID.init(uniqueName:))
   }
 
-  /// The ResourceClaims and ResourceClaimTemplates that a pod names.
+  /// The ResourceClaims and ResourceClaimTemplates that a pod refers to.
   public var resourceClaimKeys: [ObjectKey] {
     (pod?.resourceClaims ?? []).flatMap { entry in
       [(Kind.resourceClaim, entry.claim), (.resourceClaimTemplate, entry.template)].compactMap {
@@ -190,7 +191,7 @@ extension StoredObject {
     }
   }
 
-  /// The claims that a pod names, in the order of their names.
+  /// The PersistentVolumeClaims that a pod refers to, sorted by name.
   public var claimKeys: [ObjectKey] {
     (pod?.claims ?? []).compactMap {
       PodSources.key(.persistentVolumeClaim, $0, in: meta.namespace)
@@ -199,7 +200,7 @@ extension StoredObject {
 }
 
 extension ObjectKey {
-  /// Reads `NAME`, or `NAME.NAMESPACE.svc` with an optional cluster domain, as a Service.
+  /// Parses `NAME`, or `NAME.NAMESPACE.svc` with an optional cluster domain, as a Service.
   public init?(serviceHost host: String, from namespace: String) {
     let labels = host.split(byte: ".").map(String.init)
     guard labels.count == 1 || labels.dropFirst(2).first == "svc", !host.contains(byte: "$"),
@@ -208,7 +209,7 @@ extension ObjectKey {
     self = key
   }
 
-  /// Reads a reference to a claim. Returns nil if no claim can have that name.
+  /// Parses a reference to a claim. Returns nil if the name is invalid.
   public init?(claim reference: CoreV1.ObjectReference) {
     guard let key = PodSources.key(.persistentVolumeClaim, reference.name, in: reference.namespace)
     else {

@@ -4,7 +4,8 @@ import Objects
 struct ObjectsByLabel: Sendable {
   private var names: [LabelTerm: Set<String>] = [:]
 
-  /// The kinds that reconcilers select by label.
+  /// Whether objects of this kind are indexed. These are the kinds that reconcilers select by
+  /// label.
   static func covers(_ kind: Kind) -> Bool {
     kind == .pod || kind == .endpointSlice || kind == .replicaSet
   }
@@ -22,7 +23,7 @@ struct ObjectsByLabel: Sendable {
   }
 
   /// Returns the names of the objects that meet the selector's most selective requirement, or nil
-  /// if no requirement names a value.
+  /// if no requirement specifies a value.
   func candidates(for selector: LabelSelector, _ kind: Kind, in namespace: String) -> [String]? {
     let choices = selector.requiredValues.map { name, values in
       values.compactMap { names[LabelTerm(name, $0, on: kind, in: namespace)] }

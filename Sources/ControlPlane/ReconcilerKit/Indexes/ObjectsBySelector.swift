@@ -41,8 +41,8 @@ struct ObjectsBySelector: Sendable {
     return found
   }
 
-  /// The terms that a selector can be stored under. One that requires no single value is stored
-  /// under the empty label, and is tested in every lookup.
+  /// Returns the terms that a selector can be stored under. A selector that requires no single
+  /// value is stored under the empty label, and is tested in every lookup.
   private static func terms(of selector: LabelSelector, at key: ObjectKey) -> [LabelTerm] {
     let labels = selector.requiredValues.filter { $0.values.count == 1 && !$0.key.isEmpty }
     return (labels.isEmpty ? [("", [""])] : labels).map {

@@ -1,7 +1,7 @@
 import Base
 import Objects
 
-/// Objects in the order of their keys.
+/// A list of objects sorted by key.
 struct SortedObjects: Sendable {
   private(set) var items: [StoredObject] = []
 

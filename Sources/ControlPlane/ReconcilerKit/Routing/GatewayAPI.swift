@@ -31,7 +31,7 @@ public enum GatewayAPI {
     }
   }
 
-  /// Returns the object that a reference names, or nil if it names another kind than `kind`.
+  /// Returns the key that a reference points to, or nil if its kind is not `kind`.
   public static func key(_ reference: JSONValue, of kind: Kind, from namespace: String)
     -> ObjectKey?
   {

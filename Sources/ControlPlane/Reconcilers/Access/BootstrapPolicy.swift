@@ -3,11 +3,11 @@ public import JSON
 public import Objects
 import Registry
 
-/// The roles and bindings that every cluster begins with, read from `bootstrapPolicyText`.
+/// The default RBAC roles and bindings of every cluster, parsed from `bootstrapPolicyText`.
 public struct BootstrapPolicy: Sendable {
   public let roles: [(key: ObjectKey, object: JSONObject)]
   public let bindings: [(key: ObjectKey, object: JSONObject)]
-  /// Those that hold some of them.
+  /// The namespaces that contain default roles or bindings.
   let namespaces: Set<String>
 
   public static let kubernetes = BootstrapPolicy()
@@ -42,7 +42,7 @@ public struct BootstrapPolicy: Sendable {
     namespaces = Set((roles + bindings).map(\.key.namespace).filter { !$0.isEmpty })
   }
 
-  /// The value behind `NAME=`; nil where there is none.
+  /// Returns the value after `NAME=`, or nil if the option is absent.
   private static func option(_ name: String, of tokens: [String]) -> String? {
     tokens.first { $0.hasPrefix(name + "=") }.map { String($0.dropFirst(name.count + 1)) }
   }

@@ -3,10 +3,11 @@ public import Objects
 public import ReconcilerKit
 import Registry
 
-/// Makes the roles and bindings that every cluster begins with, and gives back to them what they
-/// lack, each time that it begins to act (kube-apiserver does so each time that it starts).
+/// Creates the default RBAC roles and bindings, and restores their missing rules and subjects, each
+/// time it becomes active. kube-apiserver does the same on each start.
 ///
-/// What an administrator adds stays; one who wants less says so by the annotation.
+/// An administrator's additions are preserved. To remove permissions, set the autoupdate annotation
+/// to `false`.
 public struct BootstrapPolicyReconciler: Reconciler {
   public let name = "bootstrap-policy"
   public let electsLeader = true
@@ -15,18 +16,18 @@ public struct BootstrapPolicyReconciler: Reconciler {
     .objects(.roleBinding),
   ]
 
-  /// `false`: the role or binding is left as it is.
+  /// If this annotation is `false`, the role or binding is not updated.
   static let autoupdateAnnotation = "rbac.authorization.kubernetes.io/autoupdate"
 
-  /// The bundles of metrics-server and kube-prometheus have this role too, and take it along when
-  /// they are deleted. Keelson's own metrics still need it.
+  /// The manifests of metrics-server and kube-prometheus also contain this role, so deleting them
+  /// deletes it. Keelson's own metrics still need it.
   private static let metricsReader = ObjectKey(
     .clusterRole, name: "system:aggregated-metrics-reader")
 
   public init() {}
 
-  /// A change is somebody's will: only a new start looks at it. But what lies in a namespace waits
-  /// for that to come.
+  /// Changes to roles are assumed to be intentional, and are only reconciled on activation.
+  /// Namespaced roles are created when their namespace appears.
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
   {
@@ -90,7 +91,7 @@ public struct BootstrapPolicyReconciler: Reconciler {
     return role.json
   }
 
-  /// What a binding binds to can never be changed.
+  /// The `roleRef` of a binding is immutable.
   private static func mergedBinding(_ old: JSONObject, _ desired: JSONObject) -> JSONObject {
     var binding = RBACV1.ClusterRoleBinding(old)
     let (desired, existing) = (RBACV1.ClusterRoleBinding(desired), binding.subjects)

@@ -1,18 +1,18 @@
-/// The roles and bindings that every cluster begins with, as Kubernetes has them. Lines:
+/// The default RBAC roles and bindings, as in Kubernetes. The line formats are:
 ///
 ///     role NAME [in=NAMESPACE] [into=NAME] [gathers=NAME]
 ///      VERBS GROUPS RESOURCES [= NAMES]
 ///      VERBS at PATHS
 ///     bind NAME [in=NAMESPACE] [of=ROLE] to KIND/NAME...
 ///
-/// `into` and `gathers`: the aggregation label that it bears and that it selects by. `core` is the
-/// group without a name, `read` get, list and watch, `write` all that changes, `post` what sends
-/// events. A binding names the role of its own name unless it says another.
+/// `into` is the role's aggregation label, and `gathers` is the label that it selects. `core` is
+/// the core API group. `read` means get, list and watch, `write` all mutating verbs, and `post` the
+/// verbs for recording events. A binding refers to the role of the same name unless `of` is given.
 ///
-/// `system:aggregate-to-edit` lets nobody write Endpoints: who can do so leads others' traffic
-/// wherever he likes (CVE-2021-25740).
+/// `system:aggregate-to-edit` does not allow writing Endpoints, because that would let a user
+/// redirect other users' traffic (CVE-2021-25740).
 ///
-/// `system:aggregated-metrics-reader` is the role that metrics-server brings along.
+/// `system:aggregated-metrics-reader` is the role that metrics-server installs.
 /// `system:custom-metrics-reader` is for the autoscaler, which has no service account here.
 let bootstrapPolicyText: StaticString = """
   role cluster-admin

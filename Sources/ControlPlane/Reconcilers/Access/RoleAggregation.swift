@@ -2,8 +2,8 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Gathers into each ClusterRole with an aggregation rule the rules of those that it selects
-/// (kube-controller-manager's clusterrole-aggregation controller).
+/// Sets the rules of each ClusterRole with an aggregation rule to the union of the ClusterRoles
+/// that it selects (kube-controller-manager's clusterrole-aggregation controller).
 public struct RoleAggregation: Reconciler {
   public let name = "clusterrole-aggregation"
   public let electsLeader = true
@@ -36,7 +36,7 @@ public struct RoleAggregation: Reconciler {
     guard !selectors.isEmpty else { return .nothing }
     var rules: [RBACV1.PolicyRule] = []
     var seen: Set<JSONValue> = []
-    // In the order of their names.
+    // The roles are sorted by name.
     for other in view.objects(.clusterRole)
     where other.key != key && selectors.contains(where: { $0.matches(other.meta.labels) }) {
       for rule in RBACV1.ClusterRole(other).rules where seen.insert(rule.value).inserted {

@@ -2,8 +2,8 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Checks the expressions of each ValidatingAdmissionPolicy against the types of the kinds that it
-/// names, and writes what it finds into the policy's status.
+/// Type-checks the expressions of each ValidatingAdmissionPolicy against the kinds that it matches,
+/// and writes the results to the policy's status.
 public struct PolicyStatusReconciler: Reconciler {
   public let name = "validatingadmissionpolicy-status"
   public let electsLeader = true

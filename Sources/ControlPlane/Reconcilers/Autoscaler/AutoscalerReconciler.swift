@@ -3,12 +3,12 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Sets the replicas of each HorizontalPodAutoscaler's target by how much its pods use.
+/// Scales the target of each HorizontalPodAutoscaler according to the resource usage of its pods.
 ///
-///     a period is over, or the spec is new --> ask for usage --> decide and write --> wait
+///     sync period elapsed, or spec changed --> request usage --> decide and write --> wait
 ///
-/// Usage is in no view, so this reconciler alone goes by the clock. Changes of pods and targets
-/// wait for the next period.
+/// Usage is not in the view, so this reconciler runs periodically. Changes to pods and targets are
+/// handled in the next period.
 public struct AutoscalerReconciler: Reconciler {
   public let name = "horizontal-pod-autoscaler"
   public let eventSource = "horizontal-pod-autoscaler"
@@ -16,14 +16,14 @@ public struct AutoscalerReconciler: Reconciler {
   public let collections: [Collection]
   private let settings: AutoscalerSettings
 
-  /// The leader keeps this for each autoscaler.
+  /// The state that the leader holds in memory for each autoscaler.
   private struct SavedState: Sendable {
     let uid: String
     var lastDecision: (at: WallTime, spec: AutoscalingV2.HorizontalPodAutoscalerSpec)?
     var history: (target: String, past: ScalingHistory)?
   }
 
-  /// Only workloads of `kinds` are followed and scaled.
+  /// Only workloads of `kinds` are watched and scaled.
   public init(_ settings: AutoscalerSettings = AutoscalerSettings(), kinds: [Kind] = Kind.all) {
     self.settings = settings
     let targets = (ScaleTarget.kinds + [.apiService, .customResourceDefinition, .namespace]).filter(
@@ -59,7 +59,7 @@ public struct AutoscalerReconciler: Reconciler {
     do {
       target = try ScaleTarget(of: autoscaler, in: view)
     } catch {
-      // A target that was made just before its autoscaler may still be on its way into the view.
+      // A target that was created just before its autoscaler may not be in the view yet.
       if view.syncedRevision < autoscaler.modRevision {
         return .waiting(for: autoscaler.modRevision)
       }
@@ -116,7 +116,7 @@ public struct AutoscalerReconciler: Reconciler {
     return ScalingHistory(replicas: target.replicas, at: context.now)
   }
 
-  /// Nil unless the answer at hand is recent and about this target's pods.
+  /// Returns the usage response if it is recent and matches the request.
   private func usage(for request: UsageRequest, _ context: PlanContext) -> UsageResponse.Outcome? {
     guard let response = context.usage, response.request == request,
       response.received.isWithin(settings.syncPeriod, before: context.now)

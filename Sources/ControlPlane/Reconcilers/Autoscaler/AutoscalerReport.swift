@@ -4,7 +4,7 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Gathers the status and the warnings of one decision, and turns them into steps.
+/// Collects the status and warnings of one scaling decision, and converts them to steps.
 struct AutoscalerReport {
   let autoscaler: StoredObject
   let now: WallTime
@@ -29,20 +29,22 @@ struct AutoscalerReport {
     status.conditions.set(.init(type.rawValue, isTrue ? "True" : "False", reason, message), at: now)
   }
 
-  /// `action` completes "the HPA controller was unable to".
+  /// `action` completes the sentence "the HPA controller was unable to".
   mutating func setUnableToScale(to action: String, _ failure: AutoscalerFailure) {
     setCondition(
       .ableToScale, false, failure.reason,
       "the HPA controller was unable to \(action): \(failure.message)")
   }
 
-  /// Writes the status if it has changed. A warning becomes an event unless it is one already.
+  /// Returns the steps that update the status if it has changed, and record each new warning as an
+  /// Event.
   func steps(in view: ClusterView) -> [Step] {
     let isChanged = Autoscaler(autoscaler).status != status
     return (isChanged ? [Step([update])] : []) + events(in: view)
   }
 
-  /// Writes the target, the status and the event at once, so that none is seen without the others.
+  /// Returns the steps that scale the target. The target, the status and the Event are written
+  /// atomically.
   func steps(
     scaling target: ScaleTarget, to replicas: Int64, because reason: String,
     in view: ClusterView
@@ -50,7 +52,8 @@ struct AutoscalerReport {
     let event = PlannedEvent(
       regarding: autoscaler, reason: "SuccessfulRescale",
       message: "New size: \(replicas); reason: \(reason)")
-    // It comes last: a plan that fails forgets its history, and a change must not be forgotten.
+    // The scaling step is last, because a failed plan discards its history, which must include
+    // every change.
     return events(in: view) + [
       Step([target.scaling(to: replicas), update], guards: [.unchanged(autoscaler)], event: event)
     ]

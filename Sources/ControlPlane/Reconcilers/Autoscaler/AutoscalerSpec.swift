@@ -3,17 +3,18 @@ import Objects
 
 typealias Autoscaler = AutoscalingV2.HorizontalPodAutoscaler
 
-/// The spec of a HorizontalPodAutoscaler (autoscaling/v2), but for its target.
+/// The spec of a HorizontalPodAutoscaler (autoscaling/v2), except for its target.
 struct AutoscalerSpec {
   let minReplicas: Int64
   let maxReplicas: Int64
   let metrics: [AutoscalingV2.MetricSpec]
-  /// Without `behavior`, Kubernetes follows older rules than the defaults of `behavior`.
+  /// Whether `behavior` is set. Without it, Kubernetes applies legacy rules, not the defaults of
+  /// `behavior`.
   let hasBehavior: Bool
   let up: ScalingRules
   let down: ScalingRules
 
-  /// Nil for bounds that make no sense.
+  /// Returns nil if `minReplicas` is greater than `maxReplicas`.
   init?(_ autoscaler: StoredObject, _ settings: AutoscalerSettings) {
     let spec = Autoscaler(autoscaler).spec
     minReplicas = max(1, spec.minReplicas ?? 1)
@@ -28,13 +29,13 @@ struct AutoscalerSpec {
     )
   }
 
-  /// Whether the ratio of usage to its target is near enough to 1.
+  /// Whether the ratio of usage to target is within the tolerance around 1.
   func tolerates(_ ratio: Double) -> Bool {
     1 - down.tolerance <= ratio && ratio <= 1 + up.tolerance
   }
 }
 
-/// The behaviour in one direction.
+/// The scaling behavior for one direction.
 struct ScalingRules {
   let window: Duration
   let tolerance: Double
@@ -43,7 +44,7 @@ struct ScalingRules {
 
   enum Direction { case up, down }
 
-  /// `window` and `tolerance` hold where the rules name none.
+  /// `window` and `tolerance` are the defaults for values that the rules omit.
   init(_ rules: AutoscalingV2.HPAScalingRules?, window: Duration, tolerance: Double) {
     self.window = rules?.stabilizationWindowSeconds?.asCount.map(Duration.seconds) ?? window
     self.tolerance = rules?.tolerance.map { Double($0.nanoValue) / 1e9 } ?? tolerance
@@ -51,8 +52,8 @@ struct ScalingRules {
     selection = rules?.selectPolicy ?? "Max"
   }
 
-  /// Returns how many replicas the policies allow to be added or removed now. `replicasAgo` tells the
-  /// number of replicas some time ago.
+  /// Returns how many replicas the policies allow to be added or removed now. `replicasAgo` returns
+  /// the replica count a given duration ago.
   func allowedChange(_ direction: Direction, from current: Int64, replicasAgo: (Duration) -> Int64)
     -> Int64
   {

@@ -6,7 +6,7 @@ struct CustomMetric {
   let subject: MetricSource.Subject
   /// The target in thousandths.
   let target: Int64
-  /// Whether the target is for each replica, and not for the value as a whole.
+  /// Whether the target is an average per replica rather than a total.
   let isAverage: Bool
   private let spec: AutoscalingV2.MetricSpec
   private let identifier: AutoscalingV2.MetricIdentifier

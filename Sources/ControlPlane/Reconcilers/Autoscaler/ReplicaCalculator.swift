@@ -3,9 +3,9 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Finds the number of replicas at which a metric would meet its target: the number of pods times
-/// the ratio of usage to target, rounded up. Pods whose usage is not known always count against a
-/// change (Kubernetes' documentation, "Horizontal Pod Autoscaling", "Algorithm details").
+/// Computes the replica count at which a metric would meet its target: the number of pods times the
+/// ratio of usage to target, rounded up. Pods with unknown usage always dampen a change
+/// (Kubernetes' documentation, "Horizontal Pod Autoscaling", "Algorithm details").
 struct ReplicaCalculator {
   let spec: AutoscalerSpec
   let settings: AutoscalerSettings
@@ -42,7 +42,7 @@ struct ReplicaCalculator {
       }
     }
 
-    /// Whole numbers keep an exact fit from being rounded up.
+    /// Uses integer arithmetic, so that an exact result is not rounded up.
     func replicas(for target: ResourceMetric.Target) -> Int64 {
       let (level, targetValue) =
         switch target {
@@ -52,7 +52,7 @@ struct ReplicaCalculator {
       return Int64(Int32(clamping: (level * pods + targetValue - 1) / targetValue))
     }
 
-    /// The same pods, had they used all that they request, and at least their target.
+    /// Returns the load if the same pods used their full request, and at least their target.
     func assumingFullUsage(for target: ResourceMetric.Target) -> Load {
       let used =
         switch target {
@@ -63,7 +63,7 @@ struct ReplicaCalculator {
     }
   }
 
-  /// Only the pods that are ready and measured have a usage here.
+  /// The pods grouped by state. Only ready pods with metrics have a usage.
   private struct PodGroups {
     var ready = Load()
     var unready = Load()
@@ -106,7 +106,7 @@ struct ReplicaCalculator {
       )
     } else {
       let total = Int128(Int64(clamping: values.values.reduce(0, +)))
-      // A target for the whole value scales the pods that are ready now.
+      // A target for the total value scales the number of ready pods.
       let ready = pods.count { $0.pod?.phase == .running && $0.pod?.isReady == true }
       let (share, factor) = metric.isAverage ? (Int128(max(1, current)), 1) : (1, Int128(ready))
       let targetValue = Int128(metric.target)
@@ -132,7 +132,8 @@ struct ReplicaCalculator {
     guard !spec.tolerates(ratio), (ratio > 1) == (measured > 1) else { return current }
     let replicas = load.replicas(for: target)
     guard load.pods > groups.ready.pods else { return replicas }
-    // There may be more or fewer pods than replicas, and a guess must not turn the direction.
+    // The pod count may differ from the replica count, and estimated usage must not reverse the
+    // scaling direction.
     return ratio > 1 ? max(current, replicas) : min(current, replicas)
   }
 
@@ -161,7 +162,7 @@ struct ReplicaCalculator {
     return podGroups
   }
 
-  /// Returns the pods' usage by their uids.
+  /// Returns the pods' usage by uid.
   private func usageByUID(for metric: ResourceMetric) throws(AutoscalerFailure) -> [String:
     PodUsage]
   {
@@ -174,7 +175,7 @@ struct ReplicaCalculator {
     throw metric.failure("unable to get metrics for resource \(metric.resource): \(cause)")
   }
 
-  /// A program that starts is often busy for reasons that more replicas would not relieve.
+  /// Whether a pod is still starting. Startup often uses CPU that more replicas would not reduce.
   private func isWarmingUp(_ pod: StoredObject, during window: UsageWindow) -> Bool {
     let status = CoreV1.Pod(pod).status
     guard let ready = status.conditions["Ready"], let changed = pod.pod?.readySince,

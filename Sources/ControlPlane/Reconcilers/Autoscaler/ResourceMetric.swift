@@ -1,7 +1,7 @@
 import JSON
 import Objects
 
-/// Says why an autoscaler cannot do its work, as the reason and the text of an event.
+/// The reason and message of an Event that reports why an autoscaler failed.
 struct AutoscalerFailure: Error, Equatable {
   let reason: String
   let message: String
@@ -12,8 +12,8 @@ struct AutoscalerFailure: Error, Equatable {
   }
 }
 
-/// A metric of the type `Resource` or `ContainerResource`. Amounts are in thousandths, and so wide
-/// that no sum of them overflows.
+/// A metric of the type `Resource` or `ContainerResource`. Amounts are in thousandths, and 128 bits
+/// wide so that sums cannot overflow.
 struct ResourceMetric {
   let resource: String
   /// Nil if all containers of a pod count.
@@ -50,7 +50,7 @@ struct ResourceMetric {
 
   private var type: String { container == nil ? "Resource" : "ContainerResource" }
 
-  /// Names it in conditions and events.
+  /// The metric's name in conditions and events.
   var title: String {
     switch target {
     case .average: "\(resource) resource"
@@ -66,14 +66,14 @@ struct ResourceMetric {
       "FailedGet\(type)Metric", "failed to get \(resource) \(measure): \(cause)")
   }
 
-  /// Nil if the container does not run, or the resource is not measured.
+  /// Returns a pod's usage, or nil if the container is not running or the resource is not measured.
   func amount(of pod: PodUsage) -> Int128? {
     let counted = pod.containers.filter { container == nil || $0.key == container }.values
     guard !counted.isEmpty, resource == "cpu" || resource == "memory" else { return nil }
     return counted.reduce(0) { $0 + Int128((resource == "cpu" ? $1.cpu : $1.memory).milliValue) }
   }
 
-  /// Returns how much a pod requests for the containers that count, sidecars among them.
+  /// Returns the total request of a pod's relevant containers, including sidecars.
   func request(of pod: StoredObject) throws(AutoscalerFailure) -> Int128 {
     func request(_ resources: CoreV1.ResourceRequirements) -> Int128? {
       resources.requests[resource].map { Int128(max(0, $0.milliValue)) }

@@ -54,7 +54,8 @@ struct ScaleTarget {
     view.objects(.pod, in: namespace, matching: selector)
   }
 
-  /// Returns the autoscalers that go by one of these pods. More than one would fight each other.
+  /// Returns the autoscalers whose targets select any of these pods. Multiple autoscalers would
+  /// conflict.
   func autoscalers(of pods: [StoredObject], in view: ClusterView) -> [StoredObject] {
     let labels = Set(pods.map(\.meta.labels))
     let owners = pods.compactMap(\.meta.controller)

@@ -3,9 +3,9 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// One decision of an autoscaler. Reasons and texts are those of Kubernetes.
+/// One scaling decision of an autoscaler. Reasons and messages match those of Kubernetes.
 ///
-///     each metric proposes --> the highest --> stabilization --> rate and bounds --> size
+///     proposal per metric --> maximum --> stabilization --> rate limits and bounds --> size
 struct ScalingDecision {
   let spec: AutoscalerSpec
   let settings: AutoscalerSettings
@@ -17,7 +17,7 @@ struct ScalingDecision {
 
   private var current: Int64 { target.replicas }
 
-  /// A target outside of the bounds is dealt with whatever its pods use.
+  /// Whether metrics are needed. A target outside the replica bounds is scaled regardless of usage.
   var needsUsage: Bool { (spec.minReplicas...spec.maxReplicas).contains(current) }
 
   mutating func steps(by usage: UsageResponse.Outcome, in view: ClusterView) -> [Step] {
@@ -51,7 +51,7 @@ struct ScalingDecision {
       : (spec.minReplicas, "Current number of replicas below Spec.MinReplicas")
   }
 
-  /// Nil if the metrics allow no decision.
+  /// Returns the desired size, or nil if the metrics allow no decision.
   private mutating func size(by usage: UsageResponse.Outcome, in view: ClusterView) -> Size? {
     let pods = target.pods(in: view)
     guard checkUnambiguous(among: target.autoscalers(of: pods, in: view)) else { return nil }
@@ -101,7 +101,8 @@ struct ScalingDecision {
     }
     report.status.currentMetrics = statuses
     report.warnings += failures.map(\.failure)
-    // The metric that failed may be the one that needs the replicas, so the others only add some.
+    // The failed metric may be the one that needs the replicas, so the other metrics may only scale
+    // up.
     guard let (metric, first) = failures.first, highest?.replicas ?? -1 < current else {
       return highest
     }

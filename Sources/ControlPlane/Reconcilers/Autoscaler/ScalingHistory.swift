@@ -1,21 +1,21 @@
 import Base
 
-/// The recent recommendations and changes of one autoscaler. It lives in the leader's memory.
+/// The recent recommendations and scaling changes of one autoscaler, held in the leader's memory.
 struct ScalingHistory: Sendable {
   /// Each size with the last time at which it was recommended.
   private var recommendations: [(time: WallTime, replicas: Int64)]
   private var changes: [(time: WallTime, by: Int64)] = []
 
-  /// Validation allows no longer period of a policy.
+  /// The longest policy period that validation allows.
   private static let periodMax = Duration.seconds(1800)
 
-  /// The past is not known, so the present size counts as recommended: a new leader lets a whole
-  /// window pass before it scales down.
+  /// The earlier history is unknown, so the current size counts as a recommendation: a new leader
+  /// waits a full window before it scales down.
   init(replicas: Int64, at now: WallTime) {
     recommendations = [(now, replicas)]
   }
 
-  /// Records a recommendation, and returns the size that those within the windows agree on.
+  /// Records a recommendation, and returns the size after applying the stabilization windows.
   mutating func stabilize(
     _ replicas: Int64, from current: Int64, by spec: AutoscalerSpec, at now: WallTime
   ) -> Int64 {
@@ -35,7 +35,7 @@ struct ScalingHistory: Sendable {
     changes.append((now, change))
   }
 
-  /// Returns the sizes that may be reached now without scaling faster than allowed.
+  /// Returns the range of sizes that the scaling rate limits allow now.
   func allowedRange(from current: Int64, by spec: AutoscalerSpec, at now: WallTime) -> ClosedRange<
     Int64
   > {
@@ -53,7 +53,8 @@ struct ScalingHistory: Sendable {
 extension WallTime {
   func distance(to later: WallTime) -> Duration { .milliseconds(later.milliseconds - milliseconds) }
 
-  /// A clock that is set far back makes a time as old as one that is set forward.
+  /// Whether the time is within `span` of `now`, in either direction, so that a clock that is set
+  /// back also expires it.
   func isWithin(_ span: Duration, before now: WallTime) -> Bool {
     max(distance(to: now), now.distance(to: self)) < span
   }

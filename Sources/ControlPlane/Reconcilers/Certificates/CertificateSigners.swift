@@ -1,26 +1,26 @@
 public import Base
 public import ObjectRules
 
-/// The authorities that a process signs with. They are handed to the reconciler as functions, so
-/// that it holds no key.
+/// The CAs that a process signs with. They are passed to the reconciler as functions, so that it
+/// holds no private key.
 public struct CertificateSigners: Sendable {
-  /// Requests to a signer that is missing here are left to others.
+  /// The signing function for each signer. Requests for other signers are left to external signers.
   public var sign: [SigningRequest.Signer: Sign] = [:]
-  /// A request may ask for less, but not for more.
+  /// The maximum validity. A request may specify a shorter one.
   public var validityMax = Duration.seconds(365 * 86_400)
 
   /// Returns the certificate as PEM.
   public typealias Sign = @Sendable (Template) -> Result<Bytes, SigningError>
 
-  /// Describes a certificate that may be issued.
+  /// The contents of a certificate to issue.
   public struct Template: Hashable, Sendable {
     public let names: RequestedNames
-    /// They are spelled as in the request: `client auth`, `digital signature`.
+    /// The key usages as spelled in the request, such as `client auth` or `digital signature`.
     public let usages: [String]
     public let validity: ClosedRange<WallTime>
   }
 
-  /// A request will never be signed; its condition `Failed` gets the message.
+  /// A permanent signing failure. The message goes into the request's `Failed` condition.
   public struct SigningError: Error, Hashable, Sendable {
     public let message: String
 

@@ -8,7 +8,7 @@ import Registry
 /// Approves requests for nodes' client certificates where RBAC lets the requester create
 /// `certificatesigningrequests/nodeclient`, or `selfnodeclient` for a renewal of its own name.
 ///
-/// A request for the name of an existing Node is denied unless that node made it. Otherwise a
+/// A request for the name of an existing Node is denied unless that node sent it. Otherwise a
 /// bootstrap token would give access to the Secrets of every node.
 public struct NodeCertificateApprover: Reconciler {
   public let name = "csrapproving"
@@ -54,7 +54,7 @@ public struct NodeCertificateApprover: Reconciler {
     let approved = SigningRequest.Decision.approved.added(
       to: stored, reason: "AutoApproved",
       message: "Auto approving \(clientKind) client certificate after SubjectAccessReview.")
-    // The view may still show a permission that has been taken away.
+    // The view may still contain a permission that has been revoked.
     let guards = grant.map(Guard.unchanged) + (isRenewal ? [] : [Guard.absent(.object(node))])
     return Plan([Step([.updateSubresource(from: stored, to: approved, .approval)], guards: guards)])
   }
@@ -85,7 +85,7 @@ public struct NodeCertificateApprover: Reconciler {
 }
 
 extension CertificatesV1.CertificateSigningRequestSpec {
-  /// Returns whether the subject of a binding names the requester.
+  /// Returns whether the subject of a binding matches the requester.
   fileprivate func isRequester(by subject: RBACV1.Subject) -> Bool {
     guard !subject.name.isEmpty, !username.isEmpty else { return false }
     switch subject.kind {

@@ -4,14 +4,14 @@ import ObjectRules
 import Objects
 import ReconcilerKit
 
-/// Says what each of Kubernetes' signers never certifies, whoever has approved it.
+/// The restrictions of Kubernetes' built-in signers, which apply even to approved requests.
 enum SignerPolicy {
   private static let nodePrefix = "system:node:"
-  /// Agents run commands in any pod for the first of these users, and extension servers believe
-  /// whatever the second says. It matters where they share the users' CA.
+  /// Node agents run commands in any pod for the first user, and extension API servers trust the
+  /// identities that the second forwards. This matters if they share the users' CA.
   private static let apiServerNames = ["kube-apiserver-kubelet-client", "system:auth-proxy"]
 
-  /// Returns nil if the signer may certify these names for these usages.
+  /// Returns the reason why the signer must not certify these names and usages, or nil if it may.
   static func violation(
     of signer: SigningRequest.Signer, to names: RequestedNames, usages: [String]
   ) -> String? {

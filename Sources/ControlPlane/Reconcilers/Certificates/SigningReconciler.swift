@@ -4,7 +4,8 @@ import ObjectRules
 public import Objects
 public import ReconcilerKit
 
-/// Issues the certificate of each approved CertificateSigningRequest, or says why it never will.
+/// Issues the certificate for each approved CertificateSigningRequest, or marks the request as
+/// failed.
 public struct SigningReconciler: Reconciler {
   public let name = "csrsigning"
   public let electsLeader = true
@@ -13,9 +14,9 @@ public struct SigningReconciler: Reconciler {
   ]
   private let signers: CertificateSigners
 
-  /// A certificate begins this much in the past, because the clocks of hosts differ.
+  /// A certificate's validity starts this far in the past, to tolerate clock skew.
   private static let backdating = Duration.seconds(300)
-  /// A certificate that lasts less is not shortened by the backdating.
+  /// Certificates with a shorter validity are not shortened further by the backdating.
   private static let shortValidity = Duration.seconds(8 * 3600)
 
   public init(signers: CertificateSigners) {
@@ -34,7 +35,7 @@ public struct SigningReconciler: Reconciler {
     guard request.isPending, Self.isApproved(request, context), let signer = request.signer,
       let sign = signers.sign[signer]
     else { return .nothing }
-    // Every node that existed at the approval must be known.
+    // The view must contain every node that existed at the time of the approval.
     guard view.syncedRevision >= stored.modRevision else {
       return .waiting(for: stored.modRevision)
     }

@@ -4,7 +4,8 @@ import Objects
 import ReconcilerKit
 
 extension SigningRequest.Decision {
-  /// Returns the request with this decision as its last condition. The registry adds the times.
+  /// Returns the request with this decision appended as a condition. The registry sets the
+  /// timestamps.
   func added(to stored: StoredObject, reason: String, message: String) -> JSONObject {
     var updated = AnyKind.Object(stored)
     updated.status.conditions.append(Condition(rawValue, "True", reason, message))
@@ -13,13 +14,13 @@ extension SigningRequest.Decision {
 }
 
 extension SigningRequest {
-  /// Gives the key of a CertificateSigningRequest, and none for any other object.
+  /// Returns the key of a CertificateSigningRequest, or no keys for any other object.
   static func keys(of object: StoredObject?) -> [WorkKey] {
     guard let key = object?.objectKey, key.kind == .certificateSigningRequest else { return [] }
     return [.object(key)]
   }
 
-  /// Finds the request that a key names, unless it is being deleted.
+  /// Returns the request for a key, unless it is being deleted.
   static func stored(at key: WorkKey, in view: ClusterView) -> StoredObject? {
     guard case .key(.object(let key)) = key, key.kind == .certificateSigningRequest,
       let stored = view[key], !stored.meta.isBeingDeleted
@@ -27,6 +28,6 @@ extension SigningRequest {
     return stored
   }
 
-  /// It has no certificate, and may still get one.
+  /// Whether the request has no certificate yet, and is neither denied nor failed.
   var isPending: Bool { certificate.isEmpty && self[.denied] == nil && self[.failed] == nil }
 }

@@ -4,8 +4,8 @@ import ObjectRules
 public import Objects
 public import ReconcilerKit
 
-/// Removes a CertificateSigningRequest an hour after it was settled, or after a day in which
-/// nothing was decided about it.
+/// Deletes a CertificateSigningRequest one hour after it was issued, denied or failed, or after it
+/// has been pending for a day.
 public struct SigningRequestCleaner: Reconciler {
   public let name = "csrcleaner"
   public let electsLeader = true

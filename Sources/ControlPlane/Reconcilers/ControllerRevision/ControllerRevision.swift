@@ -4,13 +4,13 @@ import Registry
 
 /// One pod template in the history of a StatefulSet or a DaemonSet (apps/v1 ControllerRevision).
 struct ControllerRevision {
-  /// The label by which a pod names the revision that it was made from.
+  /// The pod label that identifies the revision that the pod was created from.
   static let podLabel = "controller-revision-hash"
-  /// Leaves room for the hash within the 253 bytes of a name.
+  /// Leaves space for the hash within the 253 bytes of a name.
   private static let prefixBytesMax = 223
 
   let object: StoredObject
-  /// The place in the history, which `kubectl rollout history` shows.
+  /// The revision number, as shown by `kubectl rollout history`.
   let number: Int64
   /// The value of `podLabel` on its pods: the name for a StatefulSet, the hash for a DaemonSet.
   let label: String
@@ -31,8 +31,8 @@ struct ControllerRevision {
     "\(set.meta.name.prefix(prefixBytesMax))-\(hash)"
   }
 
-  /// Returns a new revision that records the set's template and, for the sake of
-  /// `kubernetes.io/change-cause`, the set's annotations.
+  /// Returns a new revision with the set's template. The set's annotations are copied for
+  /// `kubernetes.io/change-cause`.
   static func makeRevision(
     _ template: CoreV1.PodTemplateSpec, of set: StoredObject, hash: String, number: Int64
   ) -> JSONObject {
@@ -63,6 +63,6 @@ struct ControllerRevision {
 }
 
 extension StoredObject {
-  /// The label of the revision that a pod was made from. It is empty if the pod names none.
+  /// The label of the revision that a pod was created from, or empty if it has none.
   var revisionLabel: String { meta.labels[ControllerRevision.podLabel] ?? "" }
 }

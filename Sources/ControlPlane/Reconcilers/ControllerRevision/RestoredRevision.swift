@@ -6,7 +6,8 @@ import Objects
 ///
 /// A new StatefulSet has no status, so it would start them with its newest template.
 public enum RestoredRevision {
-  /// The annotation of the revision that counts as current until the status names one.
+  /// The annotation that marks the revision to treat as current until the status has a current
+  /// revision.
   static let annotation = "keelson.dev/initial-revision"
 
   /// Returns a ControllerRevision without an owner for an earlier version of a StatefulSet.

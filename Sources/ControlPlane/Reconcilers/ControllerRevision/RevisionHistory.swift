@@ -3,12 +3,12 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// The templates that a StatefulSet or a DaemonSet has had.
+/// The ControllerRevisions of a StatefulSet or DaemonSet.
 struct RevisionHistory {
   private let set: StoredObject
-  /// The set's present template, in the order of members that revisions have.
+  /// The set's current template, with its fields sorted as in revisions.
   private let template: CoreV1.PodTemplateSpec
-  /// The oldest comes first.
+  /// Sorted from oldest to newest.
   private let revisions: [ControllerRevision]
 
   init(of set: StoredObject, revisions: [StoredObject]) {
@@ -26,11 +26,11 @@ struct RevisionHistory {
     revisions.last { $0.object.meta.annotations[RestoredRevision.annotation] != nil }
   }
 
-  /// The newest revision, provided that it holds the set's present template.
+  /// The newest revision, if it has the set's current template.
   var updateRevision: ControllerRevision? { revisions.last.flatMap { isUpToDate($0) ? $0 : nil } }
 
-  /// Returns those of the labels whose pods need no update. Users can make revisions too, so
-  /// several may hold the present template.
+  /// Returns the labels whose pods need no update. Users can create revisions too, so several may
+  /// have the current template.
   func upToDate(among labels: Set<String>) -> Set<String> {
     labels.filter { self[$0].map(isUpToDate) == true }
   }
@@ -39,9 +39,9 @@ struct RevisionHistory {
     TemplateHash.equalIgnoringHash(revision.template, template)
   }
 
-  /// Returns the next write towards a `updateRevision`. A template that returns keeps its revision under a
-  /// new number. If the name of a new revision is taken, the collision is counted, which gives
-  /// another name.
+  /// Returns the next step toward making the current template the newest revision. An existing
+  /// revision with the same template gets a new number. If the name of a new revision is in use,
+  /// the collision count is incremented, which changes the name.
   func recordTemplateStep(in view: ClusterView) -> Step {
     let number = saturatingSum(revisions.last?.number ?? 0, 1)
     if let existing = revisions.last(where: isUpToDate)?.object {
@@ -61,8 +61,8 @@ struct RevisionHistory {
     return Step([.create(.controllerRevision, revision)], guards: [.unchanged(set)])
   }
 
-  /// Deletes the oldest revisions beyond `revisionHistoryLimit`. The newest and those whose label
-  /// is in use stay, and do not count.
+  /// Deletes the oldest revisions beyond `revisionHistoryLimit`. The newest revision and those in
+  /// use are retained and not counted.
   func trim(keeping labelsInUse: Set<String>) -> [Step] {
     let limit = AnyKind.Workload(set).spec.revisionHistoryLimit?.asCount ?? 10
     let unused = revisions.dropLast().filter {

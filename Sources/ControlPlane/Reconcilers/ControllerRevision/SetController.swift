@@ -4,30 +4,31 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// A controller that keeps its templates as ControllerRevisions and updates its pods itself.
+/// A controller that records its templates as ControllerRevisions and updates its pods itself: the
+/// shared logic of StatefulSets and DaemonSets.
 ///
-/// A plan holds the first of these stages that has anything to write:
+/// A plan consists of the first of these stages that has any writes:
 ///
 ///     adopt and release --> record the template --> pods --> status --> trim the history
 protocol SetController: WorkloadController {
   /// Returns whether a pod whose labels match can belong to the set.
   func canOwn(_ pod: StoredObject, to set: StoredObject) -> Bool
   func decide(for set: SetSnapshot, in view: ClusterView, context: inout PlanContext) -> SetDecision
-  /// Returns the status of a set that waits for its pods to go, or nil to leave it as it is. Its
-  /// revisions may be gone already.
+  /// Returns the status of a set that is being deleted, or nil to leave it unchanged. Its revisions
+  /// may already be deleted.
   func status(ofTerminating set: StoredObject, pods: [StoredObject], now: WallTime) -> JSONObject?
-  /// Returns the event which says that the registry refused a step. The controller watches Events,
-  /// so that the same is not said twice.
+  /// Returns the Event that reports a rejected step. The controller watches Events to avoid
+  /// duplicates.
   func warning(of rejection: Rejection, for set: StoredObject) -> PlannedEvent
 }
 
-/// The answer of a `SetController` for one set.
+/// The decision of a `SetController` for one set.
 struct SetDecision {
-  /// No step relies on another.
+  /// The steps, which are independent of each other.
   var steps: [Step] = []
   /// The set's `status` before these steps.
   var status = JSONObject()
-  /// The times after which the decision may change although nothing else does.
+  /// The delays after which the decision may change without any change to the cluster.
   var requeueDelays: [Duration] = []
 }
 
@@ -47,7 +48,7 @@ extension SetController {
     guard let (selector, revisions, pods) = claimObjects(by: owner, in: view) else {
       return .nothing
     }
-    // A view that is behind would miss the orphans of a predecessor, and make them a second time.
+    // A stale view would miss the pods that a previous set orphaned, and create duplicates.
     guard view.syncedRevision >= owner.createRevision else {
       return .waiting(for: owner.createRevision)
     }
@@ -72,7 +73,8 @@ extension SetController {
     return plan
   }
 
-  /// Warns of the refusal, and writes the status, which no plan reaches while a step is refused.
+  /// Records a warning for the rejection and updates the status, which a plan never reaches while a
+  /// step is rejected.
   func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
@@ -80,7 +82,7 @@ extension SetController {
       let (_, revisions, pods) = claimObjects(by: owner, in: view)
     else { return .nothing }
     let event = warning(of: rejection, for: owner)
-    // A daemon has another name at each attempt, so the words of its refusal differ too.
+    // A daemon pod has a new name in each attempt, so the rejection message differs too.
     let isNewEvent = event.isUnrecorded(in: view, ignoringMessage: kind == .daemonSet)
     var steps = isNewEvent ? [Step([], event: event)] : []
     let history = RevisionHistory(of: owner, revisions: revisions.owned)
@@ -90,7 +92,8 @@ extension SetController {
     return Plan(steps)
   }
 
-  /// Returns nil for a set that is malformed or being deleted.
+  /// Adopts and releases the set's revisions and pods. Returns nil for a set that is malformed or
+  /// being deleted.
   private func claimObjects(
     by set: StoredObject, in view: ClusterView
   ) -> (selector: LabelSelector, revisions: ControllerRefManager, pods: ControllerRefManager)? {

@@ -2,16 +2,17 @@ import Base
 import JSON
 import Objects
 
-/// A StatefulSet or a DaemonSet whose present template is on record, with its pods at one moment.
+/// A snapshot of a StatefulSet or DaemonSet and its pods, whose current template is recorded as a
+/// revision.
 struct SetSnapshot {
   let object: StoredObject
   let history: RevisionHistory
-  /// The revision of the present template.
+  /// The revision of the current template.
   let updateRevision: ControllerRevision
   let pods: [SetPod]
   let now: WallTime
 
-  /// Fails while the history lacks the present template.
+  /// Returns nil if the history does not contain the current template yet.
   init?(_ object: StoredObject, history: RevisionHistory, pods: [StoredObject], now: WallTime) {
     guard let updateRevision = history.updateRevision else { return nil }
     self.object = object
@@ -28,22 +29,22 @@ struct SetSnapshot {
   }
 }
 
-/// A pod as the StatefulSet or DaemonSet that controls it sees it.
+/// A pod of a StatefulSet or DaemonSet, with its rollout state.
 struct SetPod {
   let object: StoredObject
-  /// The pod has the set's present template.
+  /// Whether the pod has the set's current template.
   let isUpdated: Bool
-  /// The rest of `minReadySeconds`, or nil if the pod is not ready.
+  /// The remaining part of `minReadySeconds`, or nil if the pod is not ready.
   let timeUntilAvailable: Duration?
 
   var isTerminating: Bool { object.meta.isBeingDeleted }
   var isTerminal: Bool { object.pod?.isTerminal == true }
   var isReady: Bool { object.pod?.isReady == true && !isTerminal }
   var isAvailable: Bool { isReady && timeUntilAvailable == .zero }
-  /// The pod is available and is going to stay.
+  /// Whether the pod is available and not terminating.
   var isHealthy: Bool { isAvailable && !isTerminating }
 
-  /// Returns the time since the pod was made, which is never negative.
+  /// Returns the time since the pod was created. Never negative.
   func age(at now: WallTime) -> Duration {
     .milliseconds(max(0, now.milliseconds - (object.meta.creationTime?.milliseconds ?? 0)))
   }

@@ -3,21 +3,21 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// The Jobs of a CronJob: those that run, and the finished ones that are kept.
+/// The running and finished Jobs of a CronJob.
 ///
-/// A Job from `kubectl create job --from` belongs to the CronJob and to its history. It is never
-/// active, though: as in Kubernetes it neither holds a start back nor is replaced by one.
+/// A Job from `kubectl create job --from` belongs to the CronJob and its history, but is never
+/// active: as in Kubernetes, it neither blocks a scheduled start nor is replaced by one.
 struct CronHistory {
   let cronJob: StoredObject
   let jobs: [StoredObject]
   /// The unfinished Jobs that the schedule started.
   let active: [StoredObject]
-  /// The unfinished Jobs that somebody else started.
+  /// The unfinished Jobs that were created manually.
   private let manual: [StoredObject]
 
-  /// The annotation that says for which time a Job was scheduled.
+  /// The annotation with a Job's scheduled time.
   static let scheduledTimeAnnotation = "batch.kubernetes.io/cronjob-scheduled-timestamp"
-  /// Every plan looks for each warning among the CronJob's Events, so their number is bounded.
+  /// Every plan searches the CronJob's Events for each warning, so their number is limited.
   private static let warningsMax = 10
 
   init(of cronJob: StoredObject, in view: ClusterView) {
@@ -36,7 +36,8 @@ struct CronHistory {
     }
   }
 
-  /// Writes `active` and `lastSuccessfulTime`, and tells of each Job that is active no longer.
+  /// Updates `active` and `lastSuccessfulTime`, and records an Event for each Job that is no longer
+  /// active.
   func statusSteps() -> [Step] {
     var updated = BatchV1.CronJob(cronJob)
     let stored = updated.status

@@ -7,8 +7,8 @@ public import ReconcilerKit
 /// Starts a CronJob's Jobs when they are due, and removes old ones (kube-controller-manager's
 /// cronjob controller).
 ///
-/// A Job is made in the transaction that sets `lastScheduleTime`, so no start happens twice, even
-/// if its Job is gone at once. Of any number of missed starts only the latest is made up for.
+/// A Job is created in the transaction that sets `lastScheduleTime`, so it never starts twice, even
+/// if it is deleted immediately. If several starts were missed, only the latest is run.
 public struct CronJobReconciler: WorkloadController {
   public let name = "cronjob"
   public let kind = Kind.cronJob
@@ -17,7 +17,7 @@ public struct CronJobReconciler: WorkloadController {
 
   public init() {}
 
-  /// A CronJob has no selector, so a Job without a controller concerns none.
+  /// A CronJob has no selector, so it never adopts Jobs.
   public func mayAdopt(_ job: StoredObject) -> Bool { false }
 
   public func plan(
@@ -25,7 +25,7 @@ public struct CronJobReconciler: WorkloadController {
   ) -> Plan {
     guard PodControl(of: cronJob).canCreatePods(in: view) else { return .nothing }
     let history = CronHistory(of: cronJob, in: view)
-    // The status comes first: it tells of Jobs that are about to be removed.
+    // The status is updated first, because it reports on Jobs that are about to be deleted.
     let status = history.statusSteps()
     guard status.isEmpty else { return Plan(status) }
     let removals = history.cleanupSteps()
@@ -62,10 +62,11 @@ public struct CronJobReconciler: WorkloadController {
     }
   }
 
-  /// The clocks of hosts may differ by this much. A smaller difference must not repeat a start.
+  /// The maximum clock skew between hosts. A smaller difference must not repeat a start.
   private static let clockSkewSecondsMax: Int64 = 300
 
-  /// Returns the step that restarts the schedule now, if a wrong clock has left it in the future.
+  /// Returns the step that resets the last schedule time, if a wrong clock has set it to the
+  /// future.
   private static func resetFutureTime(of cronJob: StoredObject, now: WallTime) -> Step? {
     var reset = BatchV1.CronJob(cronJob)
     guard let last = reset.status.lastScheduleTime ?? cronJob.meta.creationTime,
@@ -80,7 +81,7 @@ public struct CronJobReconciler: WorkloadController {
       event: .warning(cronJob, "FutureScheduleTime", message))
   }
 
-  /// Returns the steps of the start that is due, as far as the concurrency policy allows it.
+  /// Returns the steps that start the due Job, if the concurrency policy allows it.
   private static func start(
     _ timetable: CronTimetable, _ history: CronHistory, in view: ClusterView, context: PlanContext
   ) -> [Step] {
@@ -89,7 +90,7 @@ public struct CronJobReconciler: WorkloadController {
     var started = BatchV1.CronJob(cronJob)
     started.status.lastScheduleTime = due
     let name = "\(cronJob.meta.name)-\(due.milliseconds / 60_000)"
-    // Names tell only the minute, in which `@every 20s` is due three times.
+    // Job names have a resolution of one minute, in which `@every 20s` is due three times.
     if history.jobs.contains(where: { $0.meta.name == name }) {
       return [Step([.updateStatus(from: cronJob, to: started.json)])]
     }
@@ -104,7 +105,7 @@ public struct CronJobReconciler: WorkloadController {
       return Plan.recording([event], in: view).steps
     case "Replace":
       steps = history.active.filter { !$0.meta.isBeingDeleted }.map(history.delete)
-      // Left on the list, they would be reported as missing.
+      // Otherwise they would be reported as missing.
       started.status.active = []
     default: break
     }

@@ -3,22 +3,22 @@ import JSON
 import ObjectRules
 import Objects
 
-/// The start of a CronJob that is due now, and the one after it.
+/// The due start time of a CronJob, and the next one.
 struct CronTimetable {
   let schedule: CronSchedule
   /// The latest start that has not happened yet, unless `startingDeadlineSeconds` have passed.
   let due: WallTime?
   let next: WallTime?
-  /// Starts up to this time have happened or are given up.
+  /// Starts up to this time have either happened or missed their deadline.
   private let handledUntil: WallTime
 
-  /// Validation lets no such CronJob in, but another release may have stored one.
+  /// A schedule that validation rejects, but that another release may have stored.
   struct InvalidSchedule: Error {
     let reason: String
     let message: String
   }
 
-  /// Kubernetes suspects the clock beyond so many missed starts.
+  /// Kubernetes warns of clock skew after this many missed starts.
   private static let missedStartsMax = 100
 
   init(of cronJob: StoredObject, now: WallTime) throws(InvalidSchedule) {
@@ -26,7 +26,7 @@ struct CronTimetable {
     schedule = try Self.schedule(of: spec)
     let previous =
       BatchV1.CronJob(cronJob).status.lastScheduleTime ?? cronJob.meta.creationTime ?? now
-    // Deadlines count whole seconds: no timer is so exact that a deadline of 0 could be met else.
+    // Deadlines have a resolution of one second. Otherwise a deadline of 0 could never be met.
     let expired = spec.startingDeadlineSeconds?.asCount.map { now.adding(seconds: -$0 - 1) }
     let handledUntil = max(previous, expired ?? previous)
     let latest = schedule.latest(after: previous, by: now)

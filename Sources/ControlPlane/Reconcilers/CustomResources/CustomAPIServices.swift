@@ -4,11 +4,11 @@ public import ReconcilerKit
 import Registry
 import Schemas
 
-/// Keeps an APIService for each version that definitions serve, as kube-apiserver's
-/// autoregistration does. One that lacks its label is somebody's own, and is left alone.
+/// Maintains an APIService for each version that a CRD serves, like kube-apiserver's
+/// autoregistration. APIServices without its label are not modified.
 public struct CustomAPIServices: Reconciler {
   public let name = "crd-autoregistration"
-  /// Each step compares what it replaces, and what is wrong is planned again.
+  /// No leader is needed, because each step compares the objects that it depends on.
   public let electsLeader = false
   public let fieldManager = CRDLifecycle.manager
   public let collections: [Collection] = [

@@ -3,11 +3,12 @@ public import ReconcilerKit
 import Registry
 import Schemas
 
-/// Establishes CustomResourceDefinitions whose names have come free, and empties those that are
-/// deleted. `CRDLifecycle` decides; API servers run the same for what they write themselves.
+/// Establishes CustomResourceDefinitions whose names have become available, and deletes the objects
+/// of deleted ones. The logic is in `CRDLifecycle`, which API servers also run for their own
+/// writes.
 public struct DefinitionReconciler: Reconciler {
   public let name = "customresourcedefinition"
-  /// Each step compares all that it relies on.
+  /// No leader is needed, because each step compares all the state that it relies on.
   public let electsLeader = false
   public let fieldManager = CRDLifecycle.manager
   public let collections: [Collection] = [.objects(.customResourceDefinition), .customObjects]
@@ -25,7 +26,7 @@ public struct DefinitionReconciler: Reconciler {
     guard old != nil, let group = APITypes.group(ofDefinition: key.name) else {
       return [.object(key)]
     }
-    // It may have given up a name that another one waits for.
+    // The CRD may have released a name that another CRD is waiting for.
     let waiting = view.types.definitions(in: group).map(\.definition).filter {
       !$0.isEstablished || $0.requested != $0.accepted
     }

@@ -1,23 +1,23 @@
 import Base
 import Objects
 
-/// Spaces out the daemons of a node on which they keep failing.
+/// The backoff for daemon pods that keep failing on a node.
 ///
-/// Each pod carries the number of failures before it, so the back-off survives a restart of the
-/// controller. The first failure is mended at once; then a second passes from one pod's creation
-/// to the next one's, and twice as long each time.
+/// Each pod has an annotation with the number of earlier failures, so the backoff survives a
+/// controller restart. The first failed pod is replaced immediately. After that, the interval
+/// between creations starts at one second and doubles each time.
 struct DaemonBackoff {
   private static let annotation = "keelson.dev/failed-predecessors"
   private static let delayMax = Duration.seconds(15 * 60)
 
-  /// The time until the successor is due. It is zero or less if the successor is due now.
+  /// The time until the replacement is due. Zero or negative if it is due now.
   let wait: Duration
-  /// The annotations that pass the count on to the successor.
+  /// The annotations that pass the failure count to the replacement pod.
   let annotations: [String: String]
 
   init(after pod: SetPod, now: WallTime) {
     let age = pod.age(at: now)
-    // A new template, or a pod that lasted, starts afresh.
+    // A new template or a long-running pod resets the count.
     let isRepeatedFailure = pod.isUpdated && age < Self.delayMax * 2
     let recorded = pod.object.meta.annotations[Self.annotation].flatMap { UInt32($0) } ?? 0
     let failures = isRepeatedFailure ? Int(recorded) : 0

@@ -3,26 +3,27 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// The pods of a DaemonSet, node by node.
+/// The pods of a DaemonSet, grouped by node.
 struct DaemonPodsByNode {
-  /// The nodes that have a pod or are to have one, in the order of their names.
+  /// The nodes that have a pod or should have one, sorted by name.
   private(set) var nodes: [NodePods] = []
-  /// Pods that wait for a node which does not exist. Bound ones are left to `PodGarbageCollector`.
+  /// Unbound pods whose target node does not exist. Bound ones are left to `PodGarbageCollector`.
   let podsForMissingNodes: [(node: String, pod: SetPod)]
 
   struct NodePods {
     let node: StoredObject
     let eligibility: DaemonTemplate.Eligibility
-    /// Bound pods come first, and among those the oldest.
+    /// Sorted with bound pods first, then by age, oldest first.
     let pods: [SetPod]
 
-    /// The pods that have neither ended nor are leaving.
+    /// The pods that are neither terminal nor terminating.
     var active: [SetPod] { pods.filter(\.object.isActivePod) }
     var lastTerminalPod: SetPod? { pods.last(where: \.isTerminal) }
   }
 
   init(_ pods: [SetPod], template: DaemonTemplate, in view: ClusterView) {
-    // A deleted pod that has ended is held only by a finalizer, and must not block its node.
+    // A deleted pod in a terminal phase only remains because of a finalizer, and must not block its
+    // node.
     let present = pods.filter { !($0.isTerminal && $0.isTerminating) }
     var byNode = Dictionary(grouping: present, by: \.targetNode)
     for node in view.objects(.node) {
@@ -37,10 +38,10 @@ struct DaemonPodsByNode {
     }
   }
 
-  /// The number of nodes that are to have a pod.
+  /// The number of nodes that should have a pod.
   var desired: Int64 { Int64(nodes.count { $0.eligibility == .eligible }) }
 
-  /// Returns the set's status (apps/v1 DaemonSetStatus). The first pod of a node speaks for it.
+  /// Returns the set's status (apps/v1 DaemonSetStatus). Only the first pod of each node counts.
   func status(of set: StoredObject) -> JSONObject {
     let pods = nodes.compactMap { $0.eligibility == .eligible ? $0.pods.first : nil }
     let available = Int64(pods.count(where: \.isAvailable))

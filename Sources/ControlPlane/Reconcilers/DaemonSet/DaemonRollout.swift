@@ -3,10 +3,10 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Decides which pods of a DaemonSet come and go next.
+/// Decides which pods of a DaemonSet to create and delete next.
 ///
-/// Each node is first put in order by itself. The update then takes as many of the nodes with an
-/// available, outdated pod as its budget allows beside those that are under way.
+/// Each node is first reconciled on its own. The rolling update then replaces as many available,
+/// outdated pods as its budget allows, counting the updates already in progress.
 struct DaemonRollout {
   var strategy: Strategy
   private let set: SetSnapshot
@@ -19,9 +19,9 @@ struct DaemonRollout {
 
   enum Strategy {
     case onDelete
-    /// The old pod goes first. At most so many nodes are without an available pod.
+    /// The old pod is deleted first. The limit is the number of nodes without an available pod.
     case replace(maxUnavailable: Int)
-    /// The new pod comes first. At most so many nodes have both.
+    /// The new pod is created first. The limit is the number of nodes with both pods.
     case surge(maxSurge: Int)
 
     init(_ strategy: AppsV1.DaemonSetUpdateStrategy, nodes: Int64) {
@@ -65,7 +65,7 @@ struct DaemonRollout {
     return decision
   }
 
-  // MARK: - One node
+  // MARK: - Per-node reconciliation
 
   private mutating func reconcileNode(_ site: NodePods) {
     if site.eligibility == .ineligible {
@@ -81,13 +81,15 @@ struct DaemonRollout {
     }
   }
 
-  /// A pod that failed beside the old one of a surge holds the count of failures for the next try.
+  /// Whether a failed surge pod must be retained, because it holds the failure count for the next
+  /// attempt.
   private func awaitsReplacement(_ pod: SetPod, on site: NodePods) -> Bool {
     guard case .surge = strategy, site.eligibility == .eligible, pod.isUpdated else { return false }
     return pod.object === site.lastTerminalPod?.object && !site.active.contains(where: \.isUpdated)
   }
 
-  /// Leaves one pod, or during a surge a ready old one beside a new one that is not yet available.
+  /// Deletes all but one pod. During a surge, a ready old pod also remains until the new one is
+  /// available.
   private mutating func deleteExcessPods(_ pods: [SetPod]) {
     guard var retained = pods.first(where: \.isReady) ?? pods.first else { return }
     var readyOldPod: SetPod?
@@ -100,9 +102,9 @@ struct DaemonRollout {
     }
   }
 
-  // MARK: - The update
+  // MARK: - Rolling update
 
-  /// The nodes whose one active pod has an earlier template.
+  /// The nodes whose only active pod has an outdated template.
   private var outdated: [(site: NodePods, pod: SetPod)] {
     podsByNode.nodes.compactMap { site in
       guard site.eligibility != .ineligible, site.pods.contains(where: { !$0.isUpdated }) else {
@@ -113,7 +115,7 @@ struct DaemonRollout {
     }
   }
 
-  /// An unavailable pod serves nobody, so it goes without waiting for the budget.
+  /// Deletes outdated pods. Unavailable ones are deleted regardless of the budget.
   private mutating func replace(maxUnavailable: Int) {
     let unavailable = podsByNode.nodes.count {
       $0.eligibility != .ineligible && !$0.pods.contains(where: \.isHealthy)
@@ -125,7 +127,7 @@ struct DaemonRollout {
     }
   }
 
-  /// An unavailable pod gets its successor without waiting for the budget.
+  /// Creates surge pods. Unavailable pods get a replacement regardless of the budget.
   private mutating func surge(maxSurge: Int) {
     let outdated = outdated.filter { $0.site.eligibility == .eligible }
     let urgent = outdated.filter { !$0.pod.isAvailable }
@@ -139,7 +141,8 @@ struct DaemonRollout {
 
   // MARK: - Steps
 
-  /// The node's last ended pod stays until this one exists, because the back-off is read from it.
+  /// The node's last terminal pod remains until the new pod exists, because the backoff is read
+  /// from it.
   private mutating func create(on site: NodePods) {
     let backoff = site.lastTerminalPod.map { DaemonBackoff(after: $0, now: set.now) }
     if let wait = backoff?.wait, wait > .zero { return decision.requeueDelays.append(wait) }

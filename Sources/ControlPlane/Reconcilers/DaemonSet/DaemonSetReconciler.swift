@@ -2,16 +2,16 @@ import Base
 import Objects
 import ReconcilerKit
 
-/// Keeps one pod of a DaemonSet on each node that suits its template.
+/// Runs one pod of a DaemonSet on each node that matches its template.
 ///
-/// Each pod is pinned to its node by affinity and bound by the scheduler. A pod that finds no room
-/// there waits and says why, like any other.
+/// Each pod is pinned to its node by affinity and bound by the scheduler. A pod that does not fit
+/// stays pending and reports why, like any other.
 struct DaemonSetReconciler: SetController {
   let name = "daemonset"
   let kind = Kind.daemonSet
   let watches: [Kind] = [.event, .node]
 
-  /// A change of a node concerns only the sets for which it changes the node's fitness.
+  /// A node change only affects the sets for which the node's eligibility changes.
   func owners(
     watching old: StoredObject?, _ new: StoredObject?, in view: ClusterView
   ) -> [StoredObject] {

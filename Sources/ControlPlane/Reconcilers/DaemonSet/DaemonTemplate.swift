@@ -6,13 +6,13 @@ struct DaemonTemplate {
   private let set: StoredObject
   private let template: CoreV1.PodTemplateSpec
   private let requirements: PodRequirements
-  /// The template's `nodeName`, which is empty in most.
+  /// The template's `nodeName`, which is usually empty.
   private let onlyNode: String
 
-  /// Says whether a node is to have a daemon.
+  /// Whether a node should run a daemon pod.
   enum Eligibility {
     case eligible
-    /// A `NoSchedule` taint keeps new pods away, but one that is there may stay.
+    /// A `NoSchedule` taint prevents new pods, but an existing pod may stay.
     case existingPodsOnly
     case ineligible
   }
@@ -56,7 +56,7 @@ struct DaemonTemplate {
     return evicting == nil && requirements.selects(node.meta) ? .existingPodsOnly : .ineligible
   }
 
-  /// Returns the pod for a node. The node's name takes the place of the required node affinity,
+  /// Returns the pod for a node. A match on the node's name replaces the required node affinity,
   /// which the node is known to meet.
   func pod(
     named name: String, on node: String, revision: ControllerRevision, annotations: [String: String]

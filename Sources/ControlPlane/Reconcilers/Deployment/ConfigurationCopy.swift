@@ -7,14 +7,14 @@ import ReconcilerKit
 struct ConfigurationCopy {
   let object: StoredObject
   let source: ConfigurationPins.Source
-  /// Counts the source's changes. The copy with the highest number is the source as last seen,
-  /// which a rollback must not forget; it would, if that were noted on the Deployment.
+  /// Incremented with each change of the source. The copy with the highest version is the source as
+  /// last seen. It is stored on the copy because a rollback would lose it on the Deployment.
   let version: Int64
 
   private static let sourceAnnotation = "keelson.dev/copy-of"
   static let versionAnnotation = "keelson.dev/copy-version"
 
-  /// Lists a Deployment's copies, those of one source in the order of their versions.
+  /// Returns a Deployment's copies, sorted by version.
   static func all(of deployment: StoredObject, in view: ClusterView) -> [ConfigurationCopy] {
     let copies = ConfigurationPins.kinds.flatMap { kind in
       ControllerRefManager.controlled(kind, by: deployment, in: view).compactMap {
@@ -29,7 +29,7 @@ struct ConfigurationCopy {
     return copies.sorted { $0.version < $1.version }
   }
 
-  /// Returns whether an object says that it is a copy of this source.
+  /// Returns whether an object is annotated as a copy of this source.
   static func isCopy(_ object: StoredObject, of source: ConfigurationPins.Source) -> Bool {
     !object.meta.isBeingDeleted && object.meta.annotations[sourceAnnotation] == source.name
   }
@@ -41,8 +41,8 @@ struct ConfigurationCopy {
     return copy.data == original.data && copy.binaryData == original.binaryData
   }
 
-  /// Returns a new copy. It has neither the labels nor the type of the original, so that nothing
-  /// that acts on those, such as `kubectl apply --prune`, takes it for its own.
+  /// Returns a new copy. It has neither the labels nor the type of the original, so that tools that
+  /// select by them, such as `kubectl apply --prune`, ignore it.
   static func json(
     of original: StoredObject, named name: String, version: Int64, owner: OwnerReference
   ) -> JSONObject {

@@ -2,11 +2,13 @@ import Base
 import JSON
 import Objects
 
-/// Names the copy of each ConfigMap and Secret that a template's pods read in its place.
+/// Maps each ConfigMap and Secret in a pod template to the immutable copy that the pods use
+/// instead. Each such entry is called a pin.
 ///
-/// The pins are one annotation of the template: `ConfigMap/settings=settings-x7k2p,Secret/db=...`.
-/// So they belong to a revision and come back with it, while the fields of the user's manifest stay
-/// as they were applied. Only the pods name the copies.
+/// The pins are stored in one template annotation:
+/// `ConfigMap/settings=settings-x7k2p,Secret/db=...`. They therefore belong to a revision and are
+/// restored by a rollback, while the fields of the user's manifest stay as applied. Only the pods
+/// refer to the copies.
 struct ConfigurationPins: Equatable {
   var copies: [Source: String] = [:]
 
@@ -21,8 +23,8 @@ struct ConfigurationPins: Equatable {
   static let annotation = "keelson.dev/configuration"
   static let kinds: [Kind] = [.configMap, .secret]
 
-  /// The fields of a PodSpec that name a source of variables or files. Secrets for pulling images
-  /// and for drivers are credentials, of which only the newest is of use.
+  /// The PodSpec fields that refer to a source of environment variables or files. Secrets for image
+  /// pulls and drivers are excluded, because only the latest credentials are useful.
   private static let referenceFields: [(kind: Kind, path: [String])] =
     ["initContainers", "containers"].flatMap { list -> [(kind: Kind, path: [String])] in
       [
@@ -51,7 +53,7 @@ struct ConfigurationPins: Equatable {
     }
   }
 
-  /// Lists the sources that a template can pin, each once.
+  /// Returns the distinct sources that a template can pin.
   static func sources(of template: CoreV1.PodTemplateSpec) -> [Source] {
     var sources: [Source] = []
     var seen: Set<Source> = []
@@ -65,13 +67,13 @@ struct ConfigurationPins: Equatable {
     return sources
   }
 
-  /// Returns the template with its pinned copies in the places of their sources.
+  /// Returns the template with each source replaced by its pinned copy.
   static func resolved(_ template: CoreV1.PodTemplateSpec) -> CoreV1.PodTemplateSpec {
     let copies = ConfigurationPins(of: template).copies
     return copies.isEmpty ? template : renaming(template) { copies[$0] }
   }
 
-  /// Replaces the pins of a template by these.
+  /// Stores these pins in a template, replacing any existing ones.
   func write(into template: inout CoreV1.PodTemplateSpec) {
     let text = copies.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ",")
     template.metadata.annotations[Self.annotation] = text.isEmpty ? nil : text
@@ -88,7 +90,7 @@ struct ConfigurationPins: Equatable {
     return renamed
   }
 
-  /// Follows a path through objects, and through every element of the lists on its way.
+  /// Replaces the strings at a path. Each element of a list along the path is visited.
   private static func replacing(
     _ path: ArraySlice<String>, in value: JSONValue, by text: (String) -> String?
   ) -> JSONValue {

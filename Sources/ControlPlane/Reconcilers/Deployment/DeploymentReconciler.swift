@@ -3,26 +3,26 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Rolls a Deployment's template out through ReplicaSets, one for each template
+/// Rolls out a Deployment's template through ReplicaSets, one per template
 /// (kube-controller-manager's deployment controller).
 ///
-///     Deployment --> ReplicaSet of the newest template   grows
-///                    ReplicaSets of older templates      shrink, and are kept for rollbacks
+///     Deployment --> ReplicaSet of the newest template   scaled up
+///                    ReplicaSets of older templates      scaled down, retained for rollbacks
 ///
-/// Stricter than Kubernetes: at every revision of the store the pods of all its ReplicaSets that
-/// are not being deleted are at most `replicas` and the surge, unless it is steered.
+/// Stricter than Kubernetes: at every store revision, its ReplicaSets have at most `replicas` plus
+/// the surge in non-terminating pods, unless a replica override is active.
 public struct DeploymentReconciler: WorkloadController {
   public let name = "deployment"
   public let kind = Kind.deployment
   public let owns: [Kind] = [.replicaSet]
   public let watches: [Kind]
 
-  /// A simulation whose `kinds` lack ConfigMaps and Secrets is spared their watches.
+  /// A simulation whose `kinds` exclude ConfigMaps and Secrets does not watch them.
   public init(kinds: [Kind] = Kind.all) {
     watches = [.pod] + ConfigurationPins.kinds.filter(kinds.contains)
   }
 
-  // MARK: - What matters
+  // MARK: - Watched changes
 
   public func owners(
     watching old: StoredObject?, _ new: StoredObject?, in view: ClusterView
@@ -42,7 +42,7 @@ public struct DeploymentReconciler: WorkloadController {
       + [ControllerRefManager.controller(of: object, kind, in: view)].compactMap(\.self)
   }
 
-  /// A pod matters that gets ready, ceases to be, or ends.
+  /// Returns the Deployments to reconcile when a pod becomes ready or unready, or terminates.
   private func owners(
     ofPod old: StoredObject?, _ new: StoredObject?, in view: ClusterView
   ) -> [StoredObject] {
@@ -55,7 +55,7 @@ public struct DeploymentReconciler: WorkloadController {
       }
       return [deployment]
     }
-    // A pod whose ReplicaSet is gone takes a place until it goes too.
+    // A pod whose ReplicaSet is deleted counts against the limit until it is deleted too.
     return view.object(uid: controller.uid) == nil ? owners(selecting: pod, in: view) : []
   }
 
@@ -89,7 +89,7 @@ public struct DeploymentReconciler: WorkloadController {
     return Self.planRolloutOptions(current, &context.random) ?? Self.plan(current)
   }
 
-  /// A newest set or a copy that the registry refuses: the condition Progressing says why.
+  /// Reports a rejected ReplicaSet or configuration copy in the Progressing condition.
   public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
@@ -100,7 +100,7 @@ public struct DeploymentReconciler: WorkloadController {
     let rollout = Rollout(
       deployment, objectKey, spec, sets: owned, in: view, now: context.now)
     if case .forbidden(let kind, _, _) = rejection, ConfigurationPins.kinds.contains(kind) {
-      // The template has to wait for its copy, but the number of pods need not.
+      // The rollout must wait for its copy, but scaling can proceed.
       let steps = rollout.isScalingEvent ? rollout.scale() : []
       return Self.finish(
         rollout, steps, .counts, condition: rollout.copyFailureCondition(rejection))
@@ -111,7 +111,8 @@ public struct DeploymentReconciler: WorkloadController {
     return Plan([rollout.statusUpdate(.counts, condition: condition).step].compactMap { $0 })
   }
 
-  /// These writes may change the template, so they come before a set is made for it.
+  /// Plans the writes for the rollout options. They may change the template, so they precede the
+  /// creation of its ReplicaSet.
   private static func planRolloutOptions(_ rollout: Rollout, _ random: inout PRNG) -> Plan? {
     // A source that was written just before the Deployment belongs to the same revision.
     let written = rollout.deployment.modRevision
@@ -159,7 +160,8 @@ public struct DeploymentReconciler: WorkloadController {
     let collisions = rollout.status.collisionCount?.asCount ?? 0
     switch rollout.planCreation(collisions: collisions) {
     case .create(let step, let key):
-      // The steering controller trusts the revision of a Deployment whose status is up to date.
+      // The controller that overrides replicas relies on the revision of a Deployment whose status
+      // is up to date.
       if rollout.usesReplicaOverride { return Plan([step]) }
       let report = rollout.statusUpdate(
         .rollout, condition: rollout.createdReplicaSetCondition(key), revision: rollout.nextRevision
@@ -171,7 +173,7 @@ public struct DeploymentReconciler: WorkloadController {
     }
   }
 
-  /// The status comes last: the steps before it compare the Deployment.
+  /// The status update is last, because the earlier steps require the Deployment to be unchanged.
   private static func finish(
     _ rollout: Rollout, _ steps: [Step], _ scope: Rollout.StatusScope,
     condition: Condition? = nil

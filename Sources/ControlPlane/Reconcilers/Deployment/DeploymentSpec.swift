@@ -1,7 +1,7 @@
 import JSON
 import Objects
 
-/// What a Deployment asks for (apps/v1 DeploymentSpec), read once for a plan.
+/// A Deployment's spec (apps/v1 DeploymentSpec), parsed once per plan.
 struct DeploymentSpec {
   let replicas: Int64
   let minReadySeconds: Int64
@@ -9,13 +9,13 @@ struct DeploymentSpec {
   let rawSelector: MetaV1.LabelSelector
   let template: CoreV1.PodTemplateSpec
   let isPaused: Bool
-  /// Nil keeps every ReplicaSet.
+  /// If nil, all old ReplicaSets are retained.
   let revisionHistoryLimit: Int64?
-  /// Nil: no rollout is ever late.
+  /// If nil, a rollout never times out.
   let progressDeadlineSeconds: Int64?
   /// Pods beyond `replicas` during a rolling update; 0 for the strategy Recreate.
   let maxSurge: Int64
-  /// Pods that may be missing during a rolling update; 0 for the strategy Recreate.
+  /// Pods that may be unavailable during a rolling update; 0 for the strategy Recreate.
   let maxUnavailable: Int64
   let isRolling: Bool
   let options: RolloutOptions
@@ -42,18 +42,18 @@ struct DeploymentSpec {
       : (0, 0)
   }
 
-  /// Pods of all its ReplicaSets together, never more.
+  /// The maximum total number of pods across all ReplicaSets.
   var podsMax: Int64 { replicas + maxSurge }
-  /// Available pods, never fewer by a rollout's doing.
+  /// The minimum number of available pods that a rollout must preserve.
   var availableMin: Int64 { replicas - maxUnavailable }
 
-  /// Kubernetes takes the largest 32-bit number as none.
+  /// Kubernetes treats the largest 32-bit integer as no limit.
   private static func nilIfUnlimited(_ count: Int64?) -> Int64? {
     count == Int64(Int32.max) ? nil : count
   }
 
-  /// The surge rounded up, the unavailable ones down; when both come to nothing, one pod may be
-  /// unavailable, else no rollout would end (deploymentutil.ResolveFenceposts).
+  /// Rounds the surge up and the unavailable count down. If both are 0, one pod may be unavailable,
+  /// so that the rollout can progress (deploymentutil.ResolveFenceposts).
   private static func resolveFenceposts(
     surge: IntOrString?, unavailable: IntOrString?, of replicas: Int64
   ) -> (surge: Int64, unavailable: Int64) {

@@ -3,18 +3,18 @@ import JSON
 import Objects
 import Registry
 
-/// A ReplicaSet of a Deployment, with what a rollout asks of it.
+/// A ReplicaSet of a Deployment, with the fields that a rollout needs.
 struct OwnedReplicaSet {
   let object: StoredObject
   let key: ObjectKey
-  /// What it asks for.
+  /// The desired number of pods (`spec.replicas`).
   let replicas: Int64
   let status: Status
   let minReadySeconds: Int64
-  /// `deployment.kubernetes.io/revision`; 0 where it does not say.
+  /// The value of `deployment.kubernetes.io/revision`, or 0 if it is missing.
   let revision: Int64
 
-  /// What its controller last said (apps/v1 ReplicaSetStatus).
+  /// The last reported status (apps/v1 ReplicaSetStatus).
   struct Status {
     var replicas: Int64
     var ready: Int64
@@ -44,22 +44,24 @@ struct OwnedReplicaSet {
   var hash: String { object.meta.labels[TemplateHash.label] ?? "" }
   var template: CoreV1.PodTemplateSpec { AppsV1.ReplicaSet(object).spec.template }
   var isBeingDeleted: Bool { object.meta.isBeingDeleted }
-  /// It asks for pods, and gets them: one being deleted gets none.
+  /// Whether the ReplicaSet has replicas and is not being deleted.
   var isActive: Bool { replicas > 0 && !isBeingDeleted }
-  /// `deployment.kubernetes.io/desired-replicas`: the Deployment's number that it was sized for.
+  /// The Deployment's replica count when this set was last scaled
+  /// (`deployment.kubernetes.io/desired-replicas`).
   var desired: Int64? { intAnnotation(DeploymentAnnotation.desiredReplicas) }
-  /// `deployment.kubernetes.io/max-replicas`
+  /// The Deployment's replicas plus surge when this set was last scaled
+  /// (`deployment.kubernetes.io/max-replicas`).
   var maxAtDesired: Int64? { intAnnotation(DeploymentAnnotation.maxReplicas) }
 
-  /// Its controller knows what it asks for: from then on it has `status.replicas` pods or what it
-  /// asks for, whichever is more.
+  /// Whether its controller has observed the current spec. The set then has at most
+  /// `status.replicas` or `replicas` pods, whichever is greater.
   var isObserved: Bool { status.observedGeneration >= object.meta.generation }
 
   private func intAnnotation(_ name: String) -> Int64? {
     Self.number(object.meta.annotations[name]).map { min($0, Int64(Int32.max)) }
   }
 
-  /// A number that is not negative.
+  /// Parses a non-negative integer.
   static func number(_ text: String?) -> Int64? {
     guard let text, let number = Int64(text), number >= 0 else { return nil }
     return number
@@ -67,7 +69,7 @@ struct OwnedReplicaSet {
 }
 
 extension OwnedReplicaSet {
-  /// Older ones first; those of one second by name.
+  /// Orders by creation time, then by name.
   static func isOlder(_ left: OwnedReplicaSet, _ right: OwnedReplicaSet) -> Bool {
     let (leftTime, rightTime) = (left.object.meta.creationTime, right.object.meta.creationTime)
     if leftTime == rightTime { return left.name < right.name }
@@ -84,10 +86,10 @@ enum DeploymentAnnotation {
   static let desiredReplicas = "deployment.kubernetes.io/desired-replicas"
   static let maxReplicas = "deployment.kubernetes.io/max-replicas"
   static let changeCause = "kubernetes.io/change-cause"
-  /// Marks the set that an automatic revert returns to.
+  /// Marks the set that an automatic rollback returns to.
   static let fallback = "keelson.dev/last-complete"
 
-  /// Those of a Deployment that its ReplicaSets do not get.
+  /// The Deployment annotations that are not copied to its ReplicaSets.
   static let notCopied: Set<String> = [
     revision, revisionHistory, desiredReplicas, maxReplicas, fallback,
     RestartOnChange.digestsAnnotation, ReplicaOverride.annotation, DeletionProtection.annotation,

@@ -4,11 +4,12 @@ public import Objects
 public import ReconcilerKit
 import Registry
 
-/// Restarts a Deployment's pods when a ConfigMap or Secret that their variables come from changes,
-/// since a container keeps the variables of its start. A Deployment asks for this by an annotation.
+/// Restarts a Deployment's pods when a ConfigMap or Secret that provides their environment
+/// variables changes, since containers read them only at startup. An annotation on the Deployment
+/// enables this.
 ///
-/// The digests of its sources are noted on the Deployment. When one differs, the note is also
-/// put into the pod template, and the deployment reconciler does the rest.
+/// The digests of the sources are recorded in an annotation on the Deployment. When one changes,
+/// the annotation is also written to the pod template, which triggers a rollout.
 public struct RestartOnChange: Reconciler {
   public let name = "restart-on-change"
   public let electsLeader = true
@@ -16,7 +17,7 @@ public struct RestartOnChange: Reconciler {
     .objects(.configMap), .objects(.deployment), .objects(.secret),
   ]
 
-  /// Holds `ConfigMap/settings=5c9f7d,Secret/db=none`.
+  /// The annotation with the digests, such as `ConfigMap/settings=5c9f7d,Secret/db=none`.
   static let digestsAnnotation = "keelson.dev/variable-sources"
 
   public init() {}
@@ -42,14 +43,14 @@ public struct RestartOnChange: Reconciler {
     let digests = Self.sources(of: deployment).map { source in
       let name = "\(source.kind.name)/\(source.name)"
       let old = recorded[name]
-      // A source that is gone restarts nothing: the new pods might not be able to begin.
+      // A deleted source causes no restart, because the new pods might fail to start.
       guard let object = view[source] else { return old ?? "\(name)=none" }
       let new = "\(name)=\(Self.digest(of: object))"
       if old != nil, old != new { changed.append(name) }
       return new
     }.joined(separator: ",")
     if digests.isEmpty || digests == before { return .nothing }
-    // A source that was made just before the Deployment must not be noted as missing.
+    // A source that was created just before the Deployment must not be recorded as missing.
     if view.syncedRevision < deployment.modRevision { return .waiting(for: deployment.modRevision) }
 
     var updated = AppsV1.Deployment(deployment)
@@ -62,7 +63,7 @@ public struct RestartOnChange: Reconciler {
     return Plan([Step([.update(from: deployment, to: updated.json)], event: event)])
   }
 
-  /// Empty for a Deployment that has not asked for restarts, or that rolls changes out anyway.
+  /// Returns the watched sources. Empty unless restarts are enabled and rollout-on-change is not.
   private static func sources(of deployment: StoredObject) -> [ObjectKey] {
     let meta = deployment.meta
     guard meta[.restartOnChange] == "true", !meta.isBeingDeleted,
@@ -71,7 +72,8 @@ public struct RestartOnChange: Reconciler {
     return PodSources.keys(of: AppsV1.Deployment(deployment).spec.template.spec, in: meta.namespace)
   }
 
-  /// The uid is mixed in, so that readers of the Deployment cannot test guesses at a Secret.
+  /// The digest is salted with the uid, so that readers of the Deployment cannot brute-force a
+  /// Secret.
   private static func digest(of source: StoredObject) -> String {
     let salt = JSONValue.string(source.meta.uid)
     return TemplateHash.text(

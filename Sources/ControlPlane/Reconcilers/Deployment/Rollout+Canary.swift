@@ -2,24 +2,26 @@ import Objects
 
 /// Tries new configuration on one pod before the others get it.
 extension Rollout {
-  /// Holds a rollout back until a pod of the newest set has been ready for long enough.
+  /// Pauses a rollout until one pod of the newest set has been ready for long enough.
   struct Canary {
-    /// The time until it has; nil while no pod is ready.
+    /// The remaining time, or nil while no pod is ready.
     let remaining: Duration?
   }
 
-  /// Nil where the rollout may go on. Nothing of this is stored: it follows from the pods.
+  /// The canary that the rollout waits for, or nil if it may proceed. Derived from the pods, not
+  /// stored.
   var canary: Canary? {
     guard spec.options.rollsOnChange, spec.isRolling, spec.replicas > 0, introducesNewConfiguration
     else { return nil }
-    // A sound canary must pass before the rollout is called late.
+    // A healthy canary must pass before the progress deadline.
     let seconds = min(spec.options.canarySeconds, (spec.progressDeadlineSeconds ?? .max) / 2)
     let pods = newSet.map { ControllerRefManager.controlled(.pod, by: $0.object, in: view) } ?? []
     let counts = PodCounts(of: pods, minReadySeconds: max(seconds, spec.minReadySeconds), now: now)
     return counts.available > 0 ? nil : Canary(remaining: counts.nextAvailable)
   }
 
-  /// A rollback pins an older copy than the latest, and so is not held up.
+  /// Whether the rollout introduces the latest copy of a source. A rollback pins an older copy, so
+  /// it needs no canary.
   private var introducesNewConfiguration: Bool {
     let running = oldSets.filter(\.isActive).map { ConfigurationPins(of: $0.template) }
     let latest = latestPins
@@ -28,9 +30,10 @@ extension Rollout {
     }
   }
 
-  /// The old pods that stay beside a canary: all, unless there is no surge to give it a place.
+  /// The number of old pods that remain during a canary: all of them, or one fewer if there is no
+  /// surge.
   var oldReplicasDuringCanary: Int64 { min(spec.replicas, spec.podsMax - 1) }
 
-  /// The size up to which the newest set may grow for now.
+  /// The size that the newest set may currently be scaled up to.
   var newSetReplicasMax: Int64 { canary == nil ? spec.replicas : 1 }
 }

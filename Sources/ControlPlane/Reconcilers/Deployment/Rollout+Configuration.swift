@@ -3,12 +3,12 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Makes a change of configuration a revision, for a Deployment that asks for it.
+/// Turns each change of a ConfigMap or Secret into a new revision, if the Deployment enables this.
 ///
-///     a source changes --> one Txn: a copy of it, and its pin in the template --> a rollout
+///     a source changes --> one Txn: create a copy, and pin it in the template --> a rollout
 ///
-/// A pin moves only when its source changes, not whenever the two differ. So a rollback, which
-/// brings older pins back, holds.
+/// A pin is updated only when its source changes, not whenever the two differ, so that a rollback
+/// to older pins is not undone.
 extension Rollout {
   private typealias Source = ConfigurationPins.Source
 
@@ -23,8 +23,8 @@ extension Rollout {
     return pins
   }
 
-  /// Takes over a copy that one of the revisions pins, and that an earlier Deployment has orphaned
-  /// together with that revision.
+  /// Returns the step that adopts a pinned copy, which an earlier Deployment orphaned together with
+  /// its revision.
   func adoptCopyStep() -> Step? {
     for set in sets {
       for (source, name) in ConfigurationPins(of: set.template).copies.sorted(by: { $0.1 < $1.1 }) {
@@ -38,7 +38,7 @@ extension Rollout {
     return nil
   }
 
-  /// Returns whether a template pins a copy that is gone, so that its pods could not start.
+  /// Returns whether a template pins a deleted copy, so that its pods could not start.
   func hasMissingCopy(_ template: CoreV1.PodTemplateSpec) -> Bool {
     ConfigurationPins(of: template).copies.contains { !isValidPin($0.value, for: $0.key) }
   }
@@ -47,9 +47,9 @@ extension Rollout {
     pin == source.name || copies.contains { $0.source == source && $0.name == pin }
   }
 
-  /// Returns the next write that copies and pins need; nil once the template may be rolled out.
+  /// Returns the next write for copies and pins, or nil once the template can be rolled out.
   func configurationStep(_ random: inout PRNG) -> Step? {
-    // First, since a quota may leave no room for a new copy.
+    // Unused copies are deleted first, because a quota may not allow another copy.
     if let copy = unusedCopy {
       return Step([.delete(copy.object, DeleteOptions())], guards: [.unchanged(deployment)])
     }
@@ -59,7 +59,8 @@ extension Rollout {
     return repinStep()
   }
 
-  /// A source that is gone is no change: pods go on with its last copy.
+  /// Returns the step that copies a changed source. If a source is deleted, pods keep using its
+  /// last copy.
   private func sourceChangeStep(of source: Source, _ random: inout PRNG) -> Step? {
     let own = copies.filter { $0.source == source }
     guard let original = view[ObjectKey(source.kind, namespace: key.namespace, name: source.name)],
@@ -68,13 +69,13 @@ extension Rollout {
     let version = (own.last?.version ?? 0) + 1
     let name: String
     let intent: Intent
-    // Data that comes back finds its copy again, and with it its ReplicaSet.
+    // If the data matches an earlier copy, that copy and its ReplicaSet are reused.
     if let existing = own.first(where: { $0.hasData(of: original) }) {
       var copy = AnyKind.Object(existing.object)
       copy.metadata.annotations[ConfigurationCopy.versionAnnotation] = String(version)
       (name, intent) = (existing.name, .update(from: existing.object, to: copy.json))
     } else {
-      // A name made from the data would let readers of the Deployment test guesses at a Secret.
+      // A name derived from the data would let readers of the Deployment brute-force a Secret.
       name = ObjectNames.generated(source.name + "-", &random)
       let json = ConfigurationCopy.json(
         of: original, named: name, version: version, owner: .controller(deployment, key))
@@ -90,8 +91,8 @@ extension Rollout {
     return Step([intent, updateIntent(pins)], guards: [.unchanged(original)], event: event)
   }
 
-  /// Drops the pins of sources that are used no longer, and replaces those that name no copy.
-  /// A source that has never been there is pinned to itself, which a rollback can return to.
+  /// Removes the pins of unused sources, and replaces those whose copy is missing. A source that
+  /// has never existed is pinned to itself, so that a rollback can return to that state.
   private func repinStep() -> Step? {
     let (current, latest) = (ConfigurationPins(of: spec.template), latestPins)
     var pins = ConfigurationPins()
@@ -118,7 +119,8 @@ extension Rollout {
     return .update(from: deployment, to: updated.json)
   }
 
-  /// A copy stays while a revision pins it, or while it is the latest of a pinned source.
+  /// A copy that can be deleted: no revision pins it, and it is not the latest copy of a pinned
+  /// source.
   private var unusedCopy: ConfigurationCopy? {
     if copies.isEmpty { return nil }
     let revisions = ([spec.template] + sets.map(\.template)).map(ConfigurationPins.init(of:))

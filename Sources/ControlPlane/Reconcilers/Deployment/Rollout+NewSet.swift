@@ -3,12 +3,12 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// The ReplicaSet of the Deployment's present template.
+/// Creates and updates the ReplicaSet for the Deployment's current template.
 extension Rollout {
-  /// What a new set comes to: made, or found under its name by chance.
+  /// The result of planning a new ReplicaSet.
   enum Creation {
     case create(Step, ObjectKey)
-    /// Another object has the name: `status.collisionCount` makes another one.
+    /// Another object has the name. Incrementing `status.collisionCount` produces a new name.
     case collision
   }
 
@@ -18,7 +18,7 @@ extension Rollout {
     let base = String(decoding: key.name.utf8.prefix(253 - 1 - hash.utf8.count), as: UTF8.self)
     let setKey = ObjectKey(.replicaSet, namespace: key.namespace, name: "\(base)-\(hash)")
     guard view[setKey] == nil else { return .collision }
-    // Where nobody can say how many fit, the set begins empty and grows.
+    // If the available capacity is unknown, the set starts empty and is scaled up later.
     let replicas = usesReplicaOverride ? 0 : min(newSetReplicasMax, capacity(for: nil) ?? 0)
     var event: PlannedEvent?
     if replicas > 0 {
@@ -53,16 +53,16 @@ extension Rollout {
     return replicaSet.json
   }
 
-  /// The Deployment's annotations that its newest set gets too, in the order of the Deployment.
+  /// The Deployment's annotations that are copied to its newest set, in their original order.
   private var copiedAnnotations: [(name: String, value: String)] {
     AppsV1.Deployment(deployment).metadata.annotations.entries.filter {
       !DeploymentAnnotation.notCopied.contains($0.name)
     }
   }
 
-  /// The newest set with the Deployment's annotations and the highest revision: an old template
-  /// that comes back is a rollback to it (deploymentutil.SetNewReplicaSetAnnotations). Nil if
-  /// all is so already.
+  /// Updates the newest set with the Deployment's annotations and the highest revision, so that
+  /// reusing an old template is a rollback (deploymentutil.SetNewReplicaSetAnnotations). Returns
+  /// nil if it is up to date.
   func syncNewSetStep(of set: OwnedReplicaSet) -> Step? {
     let before = set.object.meta.annotations
     var changes = copiedAnnotations.filter { before[$0.name] != $0.value }
@@ -98,7 +98,8 @@ extension Rollout {
     return Step([.update(from: deployment, to: updated.json)])
   }
 
-  /// Old sets beyond the history's limit, the lowest revisions first; those with pods stay.
+  /// Deletes the old sets beyond the history limit, lowest revisions first. Sets with pods are
+  /// retained.
   func cleanupSteps() -> [Step] {
     guard let limit = spec.revisionHistoryLimit else { return [] }
     let old = oldSets.filter { !$0.isBeingDeleted }.sorted {

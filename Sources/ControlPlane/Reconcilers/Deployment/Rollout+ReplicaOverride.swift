@@ -2,19 +2,20 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Leaves the sizes of the sets to another controller: see `ReplicaOverride`.
+/// Lets another controller decide the sizes of the sets; see `ReplicaOverride`.
 extension Rollout {
   static let replicaOverrideSwitch = ObjectKey(
     .configMap, namespace: ReplicaOverride.switchNamespace, name: ReplicaOverride.switchName)
   static let replicaOverrideReason = "RolloutSteered"
 
-  /// A first rollout and one without pods have no traffic to protect, and wait for no order.
+  /// Whether another controller sizes the sets. A first rollout, or one without pods, has no
+  /// traffic to protect and does not wait for an override.
   var usesReplicaOverride: Bool {
     spec.options.usesReplicaOverride && spec.isRolling && view[Self.replicaOverrideSwitch] != nil
       && (replicaOverride != nil || oldSets.contains(where: \.isActive))
   }
 
-  /// An order counts only if it keeps a set at full size. One that came with a copied manifest, or
+  /// The override, if it keeps one set at full size. An override from a copied manifest, or one
   /// whose sets were deleted, would leave the Deployment without pods.
   private var replicaOverride: ReplicaOverride? {
     let replicaOverride = deployment.meta.annotations[ReplicaOverride.annotation].flatMap(
@@ -22,7 +23,8 @@ extension Rollout {
     return sets.contains { replicaOverride?.percents[$0.hash] == 100 } ? replicaOverride : nil
   }
 
-  /// Gives each set its ordered size. Without an order each keeps its part of the replicas.
+  /// Scales each set as the override specifies. Without an override, each set keeps its share of
+  /// the replicas.
   func replicaOverrideSteps() -> [Step] {
     let replicaOverride = replicaOverride
     return sets.filter { !$0.isBeingDeleted }.compactMap { set in
@@ -38,7 +40,8 @@ extension Rollout {
     }
   }
 
-  /// `kubectl rollout status` knows only one reason for a failure, so a rejection gives that one.
+  /// `kubectl rollout status` recognizes only one failure reason, so a rejected revision reports
+  /// that reason.
   var replicaOverrideCondition: Condition {
     let replicaOverride = replicaOverride
     let message = replicaOverride?.message ?? "Waiting for the rollout strategy controller"

@@ -2,16 +2,17 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Takes back a rollout that is late, for a Deployment that asks for it.
+/// Rolls back a rollout that exceeds its progress deadline, if the Deployment enables this.
 ///
-/// The set whose rollout was complete last bears a mark. A revert takes that mark off in its own
-/// transaction, and only a complete rollout gives it again: two broken revisions never take turns.
+/// The set that last completed a rollout has the fallback annotation. A rollback removes it in the
+/// same transaction, and only a complete rollout sets it again, so two broken revisions never
+/// alternate.
 extension Rollout {
   private var fallbacks: [OwnedReplicaSet] {
     sets.filter { $0.object.meta.annotations[DeploymentAnnotation.fallback] != nil }
   }
 
-  /// Moves the mark by one write; nil if it is in its place.
+  /// Returns the next step that moves the fallback annotation, or nil if it is on the right set.
   func fallbackAnnotationStep() -> Step? {
     guard spec.options.revertsOnFailure else {
       return fallbacks.first.map { Step([setFallback($0, false)]) }
@@ -24,8 +25,8 @@ extension Rollout {
       ? Step([setFallback(stableSet, true)], guards: [.unchanged(deployment)]) : nil
   }
 
-  /// The set that has all pods while no rollout is under way. It need not be the newest: the wish
-  /// for reverts may come together with a new template.
+  /// The set that has all pods while no rollout is in progress. It may not be the newest, because
+  /// automatic rollbacks may be enabled together with a new template.
   private var stableSet: OwnedReplicaSet? {
     let active = sets.filter(\.isActive)
     guard ["NewReplicaSetAvailable", "DeploymentPaused"].contains(progressingCondition?.reason),
@@ -35,8 +36,9 @@ extension Rollout {
     return set
   }
 
-  /// Gives the Deployment the marked set's template, as `kubectl rollout undo` would. Without its
-  /// copies that revision would get the latest configuration, which may be the very fault.
+  /// Restores the fallback set's template, like `kubectl rollout undo`. Skipped if its copies are
+  /// missing, because it would then use the latest configuration, which may be the cause of the
+  /// failure.
   func revertStep() -> Step? {
     guard spec.options.revertsOnFailure, !spec.isPaused, hasTimedOut, let set = fallbacks.first,
       set.key != newSet?.key, !set.isBeingDeleted, !hasMissingCopy(set.template),

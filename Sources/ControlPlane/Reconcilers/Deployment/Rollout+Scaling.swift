@@ -3,18 +3,18 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// How large each ReplicaSet should be. Every step leaves a legal state: no more pods than
-/// `replicas` and the surge, no fewer available ones than the strategy allows.
+/// Computes the size of each ReplicaSet. After every step, there are at most `replicas` plus the
+/// surge in pods, and at least as many available pods as the strategy requires.
 extension Rollout {
-  // MARK: - The Deployment was scaled
+  // MARK: - Scaling the Deployment
 
-  /// A set was sized for another number of replicas (isScalingEvent).
+  /// Whether a set was sized for a different replica count (isScalingEvent).
   var isScalingEvent: Bool {
     sets.contains { $0.isActive && $0.desired != nil && $0.desired != spec.replicas }
   }
 
-  /// Resizes what is there without rolling further: the one set that has pods, or all of them in
-  /// proportion (deployment controller, scale).
+  /// Scales without advancing the rollout: the only active set, or all active sets proportionally
+  /// (deployment controller, scale).
   func scale() -> [Step] {
     let active = sets.indices.filter { sets[$0].isActive }
     if active.count <= 1 {
@@ -32,14 +32,15 @@ extension Rollout {
       ? scaleProportionally(active, to: spec.replicas > 0 ? spec.podsMax : 0) : []
   }
 
-  /// Up only as far as there is room.
+  /// Scales one set. Scaling up is limited by the available capacity.
   private func scale(_ index: Int, to replicas: Int64) -> Step? {
     let set = sets[index]
     if set.isBeingDeleted { return nil }
     guard replicas > set.replicas else { return scaleStep(set, to: replicas) }
     guard let capacity = capacity(for: index) else { return nil }
     let reachable = max(set.replicas, min(replicas, capacity))
-    // Without room for any the set waits; sized for the new number it would seem done.
+    // Without capacity the set is left unchanged, because updating its annotations would make the
+    // scaling look complete.
     return reachable > set.replicas ? scaleStep(set, to: reachable) : nil
   }
 
@@ -51,7 +52,8 @@ extension Rollout {
   private func scaleProportionally(_ active: [Int], to targetTotal: Int64) -> [Step] {
     let total = active.reduce(0) { $0 + sets[$1].replicas }
     let toAdd = targetTotal - total
-    // The largest first; of equal ones, when growing the newest, when shrinking the oldest.
+    // Largest first. Among equal sizes, the newest first when scaling up, and the oldest first when
+    // scaling down.
     let order = active.sorted { lhs, rhs in
       if sets[lhs].replicas != sets[rhs].replicas {
         return sets[lhs].replicas > sets[rhs].replicas
@@ -75,15 +77,16 @@ extension Rollout {
       let growth = min(max(0, size - set.replicas), spare)
       spare -= growth
       let reachable = size > set.replicas ? set.replicas + growth : size
-      // What does not fit yet is tried again when there is room: until then it is not sized.
+      // A set that cannot grow yet keeps its annotations, so that it is retried when there is
+      // capacity.
       if reachable < size && growth == 0 { continue }
       if let step = scaleStep(set, to: reachable) { steps.append(step) }
     }
     return steps
   }
 
-  /// A set's part of what is added or taken away (deploymentutil.GetReplicaSetProportion): it keeps
-  /// its share of the whole.
+  /// Returns a set's proportional share of the replicas that are added or removed
+  /// (deploymentutil.GetReplicaSetProportion).
   private func share(of set: OwnedReplicaSet, toAdd: Int64, added: Int64) -> Int64 {
     guard toAdd != 0, toAdd != added else { return 0 }
     let remaining = toAdd - added
@@ -91,7 +94,7 @@ extension Rollout {
     var before = set.maxAtDesired ?? 0
     if before == 0 { before = status.replicas }
     guard before > 0 else { return 0 }
-    // Rounded half up; counts fit 32 bits, so that nothing overflows.
+    // Rounds half up. Counts fit in 32 bits, so the product cannot overflow.
     let (product, divisor) = (set.replicas * spec.podsMax, before)
     let size = (product / divisor) + (product % divisor >= divisor - divisor / 2 ? 1 : 0)
     let share = min(size, Int64(Int32.max)) - set.replicas
@@ -100,7 +103,7 @@ extension Rollout {
 
   // MARK: - Rolling update
 
-  /// The next sizes on the way to the newest template.
+  /// Returns the next scaling steps of a rolling update.
   func rollingUpdateSteps() -> [Step] {
     guard let newSetIndex, !sets[newSetIndex].isBeingDeleted else { return [] }
     var steps: [Step] = []
@@ -114,16 +117,16 @@ extension Rollout {
     return steps + scaleDownOldSets(newSet: set)
   }
 
-  /// Takes from the old sets what the strategy allows: first pods that are not ready, then
-  /// available ones as long as enough of them stay (reconcileOldReplicaSets).
+  /// Scales down the old sets as far as the strategy allows: unready pods first, then available
+  /// pods as long as enough remain (reconcileOldReplicaSets).
   ///
-  /// Kubernetes counts what the sets' statuses call available, so that pods count that a set is
-  /// about to delete. Here those count that stay for sure.
+  /// Kubernetes uses the available counts in the sets' statuses, which include pods that are about
+  /// to be deleted. Here only pods that are certain to remain are counted.
   private func scaleDownOldSets(newSet new: OwnedReplicaSet) -> [Step] {
     var old = oldSets.filter { $0.isActive }
     guard !old.isEmpty else { return [] }
     let total = sets.reduce(0) { $0 + $1.replicas }
-    // A canary stands in for no pod, and earlier canaries are the first to go.
+    // A canary does not count as a replacement, and earlier canaries are scaled down first.
     let hasCanary = canary != nil
     if hasCanary { old.sort { $0.revision > $1.revision } }
     let availableMin = hasCanary ? oldReplicasDuringCanary : spec.availableMin
@@ -146,7 +149,7 @@ extension Rollout {
     for index in old.indices {
       let spare = stillAvailable - availableMin
       guard spare > 0 else { break }
-      // Each pod less costs one available pod at most.
+      // Removing one pod loses at most one available pod.
       let size = max(0, sizes[index] - spare)
       stillAvailable -=
         pods[index].remainingAvailable(at: sizes[index]) - pods[index].remainingAvailable(at: size)
@@ -157,11 +160,10 @@ extension Rollout {
     }
   }
 
-  /// More of them than a transaction has room for are not guarded.
+  /// The maximum number of pod guards in a transaction. With more unready pods, none are guarded.
   private static let guardsMax = 40
 
-  /// That the pods which cost nothing, since they are not ready, have not become ready meanwhile:
-  /// this view may be older than they are.
+  /// Returns guards that the set's unready pods are still unready, because the view may be stale.
   private func unreadyPodGuards(of set: OwnedReplicaSet) -> [Guard] {
     let unready = ControllerRefManager.controlled(.pod, by: set.object, in: view).filter {
       $0.isActivePod && $0.pod?.isReady == false
@@ -171,7 +173,8 @@ extension Rollout {
 
   // MARK: - Recreate
 
-  /// First no old pod may be left, then the new ones come.
+  /// Returns the next steps of the Recreate strategy: all old pods terminate before new ones are
+  /// created.
   func recreateSteps() -> [Step] {
     let old = oldSets.filter { $0.isActive }
     guard old.isEmpty else { return old.compactMap { scaleStep($0, to: 0) } }

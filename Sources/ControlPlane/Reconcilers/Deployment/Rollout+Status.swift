@@ -3,7 +3,7 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// What a Deployment says of its rollout (apps/v1 DeploymentStatus).
+/// Computes a Deployment's status (apps/v1 DeploymentStatus).
 extension Rollout {
   static let progressing = "Progressing"
 
@@ -31,36 +31,37 @@ extension Rollout {
       unavailable: max(0, status.unavailableReplicas))
   }
 
-  /// Every pod is of the newest template and available (deploymentutil.DeploymentComplete).
+  /// Whether every pod has the newest template and is available
+  /// (deploymentutil.DeploymentComplete).
   var isComplete: Bool {
     let counts = counts
     return counts.updated == spec.replicas && counts.replicas == spec.replicas
       && counts.available == spec.replicas
   }
 
-  /// The condition Progressing as it was written last.
+  /// The stored Progressing condition.
   var progressingCondition: Condition? { status.conditions[Self.progressing] }
 
-  /// Names the present rollout in messages.
+  /// The name of the current rollout in messages.
   var subject: String { newSet.map { "ReplicaSet \"\($0.name)\"" } ?? "Deployment \"\(key.name)\"" }
 
-  /// The status is of the present spec.
+  /// Whether the status reflects the current spec.
   var isObserved: Bool { status.observedGeneration == deployment.meta.generation }
 
-  /// The status says that this very rollout has passed its deadline.
+  /// Whether the status reports that the current rollout exceeded its progress deadline.
   var hasTimedOut: Bool {
     isObserved && progressingCondition?.reason == "ProgressDeadlineExceeded"
       && !reportsEarlierRollout
   }
 
-  /// The condition still says how the rollout of another set ended.
+  /// Whether the condition still reports the result of another set's rollout.
   private var reportsEarlierRollout: Bool {
     ["NewReplicaSetAvailable", "ProgressDeadlineExceeded"].contains(progressingCondition?.reason)
       && progressingCondition?.message.hasPrefix(subject) != true
   }
 
-  /// A condition to say before anything else: the rollout was paused or resumed, so that its time
-  /// is not counted (checkPausedConditions).
+  /// The condition to write first if the rollout was paused or resumed, so that paused time does
+  /// not count toward the deadline (checkPausedConditions).
   var pauseCondition: Condition? {
     guard spec.progressDeadlineSeconds != nil else { return nil }
     let reason = progressingCondition?.reason
@@ -74,8 +75,9 @@ extension Rollout {
     return nil
   }
 
-  /// The newest set is there, and nothing has been said of the rollout yet. Kubernetes lets
-  /// an earlier verdict stand when an old set comes back; a revert needs the deadline to run.
+  /// The condition to write if the newest set exists but its rollout has not been reported yet.
+  /// Kubernetes keeps the earlier result when an old set is reused, but an automatic rollback needs
+  /// the deadline to restart.
   var foundReplicaSetCondition: Condition? {
     guard spec.progressDeadlineSeconds != nil, let newSet,
       progressingCondition == nil || spec.options.revertsOnFailure && reportsEarlierRollout
@@ -90,14 +92,14 @@ extension Rollout {
       Self.progressing, "True", "NewReplicaSetCreated", "Created new replica set \"\(set.name)\"")
   }
 
-  // MARK: - The status
+  // MARK: - Status
 
   enum StatusScope {
-    /// The counts and whether enough is available: while nothing is rolled out.
+    /// Only the replica counts and the Available condition, while no rollout is in progress.
     case counts
-    /// How far the rollout is too.
+    /// Also the progress of the rollout.
     case rollout
-    /// Another controller says how far the rollout is, and keeps its deadline.
+    /// Another controller reports the progress and enforces the deadline.
     case replicaOverride
   }
 
@@ -158,7 +160,7 @@ extension Rollout {
     return status
   }
 
-  /// The condition Progressing (deployment controller, syncRolloutStatus).
+  /// Updates the Progressing condition (deployment controller, syncRolloutStatus).
   private func updateProgressing(_ counts: Counts, in conditions: inout [Condition]) {
     guard let deadline = spec.progressDeadlineSeconds else {
       return conditions.remove(Self.progressing)
@@ -167,7 +169,7 @@ extension Rollout {
     let reason = current?.reason
     if counts.replicas == counts.updated, reason == "NewReplicaSetAvailable" { return }
     let last = lastCounts
-    // A canary that keeps crashing gets ready again and again, which must not put the deadline off.
+    // A crashing canary becomes ready repeatedly, which must not extend the deadline.
     let hasMoreReadyPods =
       (counts.ready > last.ready || counts.available > last.available) && canary == nil
     if isComplete {
@@ -190,7 +192,7 @@ extension Rollout {
     }
   }
 
-  /// A set that cannot make its pods, the newest one before others (getReplicaFailures).
+  /// Copies the ReplicaFailure condition from a set, preferring the newest (getReplicaFailures).
   private func updateReplicaFailure(in conditions: inout [Condition]) {
     let type = ReplicaSetReconciler.failureCondition
     let failures = ([newSet].compactMap { $0 } + sets).compactMap {
@@ -200,7 +202,7 @@ extension Rollout {
     conditions.update(.init(type, failure.status, failure.reason, failure.message), at: now)
   }
 
-  /// The newest set could not be made.
+  /// Returns the condition for a failure to create the newest set.
   func createFailureCondition(of set: String, _ rejection: Rejection) -> Condition? {
     guard spec.progressDeadlineSeconds != nil else { return nil }
     return .init(
@@ -208,7 +210,7 @@ extension Rollout {
       "Failed to create new replica set \"\(set)\": \(rejection.message)")
   }
 
-  /// A copy of a ConfigMap or Secret could not be made.
+  /// Returns the condition for a failure to create a copy of a ConfigMap or Secret.
   func copyFailureCondition(_ rejection: Rejection) -> Condition {
     .init(
       Self.progressing, "False", "ConfigurationCopyError",
@@ -225,7 +227,7 @@ extension Rollout {
     }
   }
 
-  /// When a rollout that stands still is to be called late.
+  /// Returns the time until a stalled rollout exceeds its progress deadline.
   private func deadlineDelay(_ conditions: [Condition]) -> Duration? {
     guard let deadlineDelay = spec.progressDeadlineSeconds, !isComplete,
       let condition = conditions[Self.progressing],
@@ -233,7 +235,7 @@ extension Rollout {
       let updated = condition.lastUpdateTime
     else { return nil }
     let passed = now.milliseconds - updated.milliseconds
-    // A second more, because times are written in whole ones.
+    // Adds one second, because timestamps are stored in whole seconds.
     return .milliseconds(max(1000, deadlineDelay * 1000 - passed + 1000))
   }
 }

@@ -3,7 +3,7 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// A Deployment and its ReplicaSets as one view shows them.
+/// A snapshot of a Deployment and its ReplicaSets, from which the next rollout steps are computed.
 struct Rollout {
   let deployment: StoredObject
   let key: ObjectKey
@@ -11,7 +11,7 @@ struct Rollout {
   let spec: DeploymentSpec
   /// Oldest first.
   let sets: [OwnedReplicaSet]
-  /// The place of the set whose template is the Deployment's: of several the oldest.
+  /// The index of the set that has the Deployment's template. If there are several, the oldest.
   let newSetIndex: Int?
   let copies: [ConfigurationCopy]
   let view: ClusterView
@@ -30,7 +30,7 @@ struct Rollout {
     self.sets = sets.compactMap(OwnedReplicaSet.init).sorted(by: OwnedReplicaSet.isOlder)
     copies = ConfigurationCopy.all(of: deployment, in: view)
     // A Deployment that was written directly to the store lacks the defaults that its ReplicaSet
-    // got. Without the second search, every plan would create another ReplicaSet for it.
+    // has. Without the second search, every plan would create another ReplicaSet.
     newSetIndex =
       self.sets.firstIndex(withTemplate: spec.template)
       ?? self.sets.firstIndex(withTemplate: TemplateHash.withDefaults(spec.template))
@@ -39,24 +39,24 @@ struct Rollout {
   var newSet: OwnedReplicaSet? { newSetIndex.map { sets[$0] } }
   var oldSets: [OwnedReplicaSet] { sets.indices.filter { $0 != newSetIndex }.map { sets[$0] } }
 
-  /// The revision that the newest template has or gets: above those of all others.
+  /// The revision number for the newest template: higher than those of all other sets.
   var nextRevision: Int64 {
     let highest = oldSets.map(\.revision).max() ?? 0
     return highest == .max ? highest : highest + 1
   }
 
-  // MARK: - Pods that are there
+  // MARK: - Existing pods
 
-  /// The most pods that a set has or can come to have as long as nobody writes it; nil while its
-  /// controller does not know what it asks for, and may still make pods for an older number.
+  /// Returns an upper bound for a set's pod count while the set is not modified. Nil if its
+  /// controller has not observed the current spec, and may still create pods for an earlier size.
   ///
-  /// A status that knows the set's present size counts every pod made before it, and later ones are
-  /// made up to that size only: `ReplicaSetReconciler`. The pods in the view would tell less,
-  /// because they may be older than the status.
+  /// An up-to-date status counts every pod created before it, and `ReplicaSetReconciler` creates
+  /// later pods only up to the current size. The pods in the view are less reliable, because they
+  /// may be older than the status.
   private func podCountBound(_ set: OwnedReplicaSet) -> Int64? {
     let counted = max(set.replicas, set.status.replicas)
     if set.isBeingDeleted {
-      // Its controller does nothing any more: what the view has is all that there is.
+      // Its controller creates no more pods, so a synced view has all of them.
       guard view.syncedRevision >= set.object.modRevision else { return counted }
       let pods = ControllerRefManager.controlled(.pod, by: set.object, in: view)
       return Int64(pods.count(where: \.isActivePod))
@@ -64,18 +64,18 @@ struct Rollout {
     return set.isObserved ? counted : nil
   }
 
-  /// The revision that the view must reach before it tells all pods of a set being deleted; nil
-  /// where it has.
+  /// The revision that the view must reach to contain all pods of the sets being deleted, or nil if
+  /// it has reached it.
   var awaitedRevision: Int64? {
     let revision = sets.filter(\.isBeingDeleted).map(\.object.modRevision).max() ?? 0
     return revision > view.syncedRevision ? revision : nil
   }
 
-  /// What a set, or a new one for nil, may at most ask for without more pods than the Deployment
-  /// may have; nil while nobody can say.
+  /// Returns the maximum size of a set, or of a new set for nil, that keeps the Deployment within
+  /// its pod limit. Nil if that is not known yet.
   ///
-  /// Kubernetes counts what the sets ask for, so that pods which a set has not yet deleted come on
-  /// top of the surge. Here they count until they are being deleted.
+  /// Kubernetes counts the sets' desired replicas, so pods that a set has not deleted yet can
+  /// exceed the surge. Here they count until they are terminating.
   func capacity(for setIndex: Int?) -> Int64? {
     var capacity = spec.podsMax
     for index in sets.indices {
@@ -85,7 +85,7 @@ struct Rollout {
     return max(0, capacity - orphanedPodCount)
   }
 
-  /// Pods of ReplicaSets that are gone, until they go too.
+  /// The number of active pods whose ReplicaSet has been deleted.
   private var orphanedPodCount: Int64 {
     let count = view.objects(.pod, in: key.namespace, matching: spec.selector).count { pod in
       guard let controller = pod.meta.controller, controller.kind == Kind.replicaSet.name,
@@ -96,9 +96,9 @@ struct Rollout {
     return Int64(count)
   }
 
-  /// What is sure of a set's pods: the least of what its status and the view say, because either
-  /// may be older than the other. While its controller does not know its size nothing is: it may
-  /// have shrunk and grown again since.
+  /// Returns conservative bounds for a set's pods from its status and the view, because either may
+  /// be stale. Nothing is certain until its controller has observed the spec: the set may have been
+  /// scaled down and up again.
   func podBounds(_ set: OwnedReplicaSet) -> PodBounds {
     let counts = PodCounts(
       of: ControllerRefManager.controlled(.pod, by: set.object, in: view),
@@ -111,19 +111,19 @@ struct Rollout {
   }
 
   struct PodBounds {
-    /// At least.
+    /// A lower bound.
     let available: Int64
-    /// At most.
+    /// An upper bound.
     let ready: Int64
 
-    /// The available pods that stay for sure when the set comes to ask for so many: it deletes
-    /// those that are not ready first, and of the ready ones perhaps available ones.
+    /// Returns how many available pods are certain to remain if the set is scaled to `replicas`. It
+    /// deletes unready pods first, but may then delete available pods before merely ready ones.
     func remainingAvailable(at replicas: Int64) -> Int64 {
       max(0, available - max(0, ready - replicas))
     }
   }
 
-  /// Pods of old sets that have not ended, those being deleted too.
+  /// Whether old sets may still have non-terminal pods, including terminating ones.
   var oldPodsRemain: Bool {
     oldSets.contains { set in
       !set.isObserved || set.status.replicas > 0
@@ -135,7 +135,8 @@ struct Rollout {
 
   // MARK: - Steps
 
-  /// Sets a set's size, and notes what it was sized for; nil if both are so already.
+  /// Returns the step that scales a set and updates its size annotations, or nil if both are up to
+  /// date.
   func scaleStep(
     _ set: OwnedReplicaSet, to replicas: Int64, guards: [Guard] = []
   ) -> Step? {

@@ -1,15 +1,15 @@
 import Objects
 import ReconcilerKit
 
-/// The additions to Kubernetes' rollouts that a Deployment asks for by its annotations.
+/// The rollout extensions that a Deployment enables with annotations.
 struct RolloutOptions {
-  /// A rollout that passes its progress deadline is taken back.
+  /// Whether a rollout that exceeds its progress deadline is rolled back.
   let revertsOnFailure: Bool
-  /// A change of a ConfigMap or Secret is rolled out as a revision.
+  /// Whether a change of a ConfigMap or Secret is rolled out as a new revision.
   let rollsOnChange: Bool
-  /// The first pod with new configuration must stay ready for so long.
+  /// How long the first pod with new configuration must stay ready.
   let canarySeconds: Int64
-  /// Another controller is to say how the rollout proceeds.
+  /// Whether another controller decides how the rollout proceeds.
   let usesReplicaOverride: Bool
 
   init(of deployment: StoredObject) {

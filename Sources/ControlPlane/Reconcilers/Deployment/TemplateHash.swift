@@ -3,15 +3,16 @@ import JSON
 import ObjectRules
 import Objects
 
-/// The name of a pod template: `pod-template-hash`, and the end of a ReplicaSet's name.
+/// The hash of a pod template, used as the `pod-template-hash` label and as the suffix of a
+/// ReplicaSet's name.
 ///
-/// Kubernetes hashes a dump of Go's memory, which nobody else can repeat. Ours is FNV-1a of 32 bits
-/// over the template's canonical JSON, written in Kubernetes' safe alphabet.
+/// Kubernetes hashes a dump of Go structs, which cannot be reproduced here. This is 32-bit FNV-1a
+/// over the template's canonical JSON, encoded in Kubernetes' safe alphabet.
 enum TemplateHash {
   static let label = "pod-template-hash"
   private static let alphabet = Array("bcdfghjklmnpqrstvwxz2456789".utf8)
 
-  /// `collisions`: how often the name was taken already (`status.collisionCount`).
+  /// `collisions` is the number of name collisions so far (`status.collisionCount`).
   static func text(of template: JSONValue, collisions: Int64) -> String {
     var hash: UInt32 = 2_166_136_261
     func mix(_ byte: UInt8) { hash = (hash ^ UInt32(byte)) &* 16_777_619 }
@@ -25,7 +26,7 @@ enum TemplateHash {
     return String(decoding: letters, as: UTF8.self)
   }
 
-  /// Whether two templates ask for the same pods, whatever their hash labels
+  /// Whether two templates describe the same pods, ignoring their hash labels
   /// (deploymentutil.EqualIgnoreHash).
   static func equalIgnoringHash(_ left: CoreV1.PodTemplateSpec, _ right: CoreV1.PodTemplateSpec)
     -> Bool
@@ -54,9 +55,9 @@ enum TemplateHash {
     return set.spec.template
   }
 
-  /// The template as it stands in a ReplicaSet that is written today, with every quantity as a
-  /// plain number. An older one may lack fields that every object has since, and 128Mi is
-  /// 134217728: both name the same pods.
+  /// Returns the template as this version would store it in a ReplicaSet, with every quantity as a
+  /// plain number. Older templates may lack fields that are now always written, and 128Mi equals
+  /// 134217728.
   private static func normalized(_ template: CoreV1.PodTemplateSpec) -> JSONValue {
     guard let type = Schema.kubernetes.type(of: .replicaSet) else { return template.value }
     let set = AppsV1.ReplicaSet { $0.spec.template = template }.json.inSerializedForm(
@@ -64,9 +65,9 @@ enum TemplateHash {
     return AppsV1.ReplicaSet(type.withPlainQuantities(set)).spec.template.value
   }
 
-  /// The template without its own hash label, members in the order of their names, and without what
-  /// says nothing: null, empty labels and annotations, and empty fields that nobody keeps.
-  /// Templates that were written when they were kept are still the same.
+  /// Returns the template with sorted fields, and without its hash label, nulls, empty labels and
+  /// annotations, and empty fields that are not stored. It thus equals templates from releases that
+  /// stored those fields.
   static func canonical(_ template: JSONValue) -> JSONValue {
     guard let object = template.object else { return template }
     var template = CoreV1.PodTemplateSpec(

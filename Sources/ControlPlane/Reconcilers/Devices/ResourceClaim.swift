@@ -5,7 +5,7 @@ import ReconcilerKit
 struct ResourceClaim {
   let object: StoredObject
 
-  /// Keeps a claim until its devices are free.
+  /// Prevents the deletion of a claim until its devices are released.
   static let finalizer = "resource.kubernetes.io/delete-protection"
   private static let consumersMax = 256
 
@@ -43,7 +43,8 @@ struct ResourceClaim {
 
   func isReserved(for pod: StoredObject) -> Bool { consumers.contains { $0.uid == pod.meta.uid } }
 
-  /// Returns the end of a sentence that says why the pod cannot use the claim; nil if it can.
+  /// Returns the end of a sentence that explains why the pod cannot use the claim, or nil if it
+  /// can.
   func unusableReason(to pod: StoredObject, as entry: PodResourceClaim) -> String? {
     if entry.template != nil, object.meta.controller?.uid != pod.meta.uid {
       return "was not created for this pod"

@@ -33,7 +33,7 @@ public struct ResourceClaimReconciler: Reconciler {
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
     guard case .key(.object(let key)) = key, let object = view[key] else { return .nothing }
-    // Each collection has its own watch, so an object that seems absent may only be late.
+    // Each collection has its own watch, so an absent object may just not have arrived yet.
     guard view.syncedRevision >= object.modRevision else {
       return .waiting(for: object.modRevision)
     }
@@ -58,7 +58,7 @@ public struct ResourceClaimReconciler: Reconciler {
 
   // MARK: - Pods
 
-  /// Takes the next step for the first entry that needs one. Each step leads to another plan.
+  /// Plans one step for the first claim entry that needs one. Each write triggers another plan.
   private static func ensureClaims(
     for pod: StoredObject, in view: ClusterView, _ random: inout PRNG
   )

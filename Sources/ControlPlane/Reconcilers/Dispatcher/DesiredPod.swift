@@ -4,44 +4,44 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// The value that tells a node of a pod. Beside the pod's metadata and spec it holds what the node
-/// needs of objects that it may not read:
+/// The desired state of a pod, as sent to its node. Besides the pod's metadata and spec, it
+/// contains data from objects that the node may not read:
 ///
-///     node            the Node's labels, for a pod that chooses its nodes
-///     services        the Services that its variables name; see `ServiceLinks`
+///     node            the Node's labels, for a pod with node constraints
+///     services        the Services for its environment variables; see `ServiceLinks`
 ///     runtimeHandler  the handler of its RuntimeClass
 ///     podSecurity     the level that its namespace enforces, which rules out a host process
-///     claims          by claim: the volume that it is bound to, or why it cannot be used
-///     resourceClaims  by entry: the ResourceClaim and its devices, or why it cannot be used
+///     claims          per claim: its bound volume, or the reason why it cannot be used
+///     resourceClaims  per entry: the ResourceClaim and its devices, or why it cannot be used
 ///
-/// Each of these stays as it is once it is known, since containers may have begun with it.
+/// These fields do not change once they are set, since containers may have started with them.
 ///
-/// `csiDrivers` has the spec of each CSIDriver that the pod's volumes name.
+/// `csiDrivers` has the spec of each CSIDriver that the pod's volumes use.
 ///
-/// `origin` is for the record that the node keeps once the pod is gone. It holds the uid of the
-/// namespace, the controller, and the reason of a preemption or an eviction.
+/// `origin` is for the record that the node retains after the pod is deleted. It contains the
+/// namespace's uid, the controller, and the reason for a preemption or eviction.
 ///
-/// A deletion may come with `drainSeconds`, which `DrainReconciler` takes away again. That
-/// reconciler also adds `drained`.
+/// A deletion may include `drainSeconds`, which `DrainReconciler` later removes. That reconciler
+/// also adds `drained`.
 struct DesiredPod {
   private(set) var value = JSONObject()
-  /// The state of the objects that the value follows from.
+  /// Guards on the objects that the value was derived from.
   private(set) var guards: [Guard]
   private let pod: StoredObject
   private let node: ObjectKey
   private let view: ClusterView
 
-  /// Notes for people, of no use to a node.
+  /// Annotations that are only meant for users, and are not sent to the node.
   private static let unsentAnnotations = [
     "kubectl.kubernetes.io/last-applied-configuration", Scheduler.verdictsAnnotation,
   ]
-  /// A claim costs two of a transaction's 128 compares. Each write is followed by a plan for the
-  /// rest.
+  /// Each claim uses two of a transaction's 128 compares. The remaining claims are handled by later
+  /// plans.
   private static let claimsPerStepMax = 30
   private static let driversPerStepMax = 2
   private static let resourceClaimsPerStepMax = 1
 
-  /// `previous` is the value that the node has so far.
+  /// `previous` is the currently stored desired state, if any.
   init(_ pod: StoredObject, on node: String, previous: JSONObject?, in view: ClusterView) {
     self.pod = pod
     self.node = ObjectKey(.node, name: node)
@@ -59,7 +59,8 @@ struct DesiredPod {
     value["csiDrivers"] = csiDrivers(previous: previous?["csiDrivers"]?.object ?? JSONObject())
     value["resourceClaims"] = resourceClaims(
       previous: previous?["resourceClaims"]?.object ?? JSONObject())
-    // During an upgrade an older dispatcher removes it, and the two must not write in turns.
+    // During an upgrade, an older dispatcher removes this field. The two must not keep overwriting
+    // each other.
     if previous == nil || previous?["origin"] != nil {
       value["origin"] = origin(previous: previous?["origin"])
     }
@@ -69,7 +70,7 @@ struct DesiredPod {
 
   private var source: CoreV1.Pod { CoreV1.Pod(pod) }
 
-  /// It is decided once, in the write that tells the node of the deletion.
+  /// Computed once, in the write that notifies the node of the deletion.
   private func drainSeconds(previous: JSONObject) -> JSONValue? {
     if CoreV1.Pod(previous).metadata.deletionTimestamp != nil {
       return previous[PodDrain.delayField]
@@ -88,7 +89,7 @@ struct DesiredPod {
     return sent
   }
 
-  /// The namespace needs no guard: a view that lags is made up for at the pod's next change.
+  /// The namespace needs no guard: a stale value is corrected at the pod's next change.
   private func origin(previous: JSONValue?) -> JSONValue {
     var origin = previous?.object ?? JSONObject()
     if let namespace = view[ObjectKey(.namespace, name: pod.meta.namespace)] {
@@ -122,7 +123,7 @@ struct DesiredPod {
       JSONValue.string)
   }
 
-  /// Reads an object, and makes the write depend on its being so, or absent, in the store.
+  /// Reads an object, and adds a guard that it is unchanged, or still absent, in the store.
   private mutating func read(_ key: ObjectKey) -> StoredObject? {
     guards.append(.unchangedOrAbsent(key, in: view))
     return view[key]
@@ -179,7 +180,7 @@ struct DesiredPod {
       claims[entry.name] = resourceClaim(entry)
       if claims[entry.name] == previous[entry.name] { guards = before } else { remaining -= 1 }
     }
-    // The node waits for every entry of the spec, also for one that needs no claim.
+    // The node waits for every entry in the spec, including those that need no claim.
     let needed = Set(entries.map(\.name))
     for entry in source.spec.resourceClaims where !needed.contains(entry.name) {
       claims[entry.name] = ["uid": ""]
@@ -246,7 +247,8 @@ struct DesiredPod {
     {
       return problem("is bound to \(volume.name), whose nodeAffinity excludes \(node.name)")
     }
-    // The rest says how to mount it, and the node refuses what it does not know of that.
+    // The remaining fields describe how to mount the volume. The node rejects fields that it does
+    // not know.
     var mount = volume.spec
     (mount.accessModes, mount.capacity, mount.claimRef, mount.nodeAffinity) = ([], .empty, nil, nil)
     (mount.persistentVolumeReclaimPolicy, mount.storageClassName) = ("", "")

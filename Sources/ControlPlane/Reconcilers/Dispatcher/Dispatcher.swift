@@ -2,18 +2,18 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Tells each node which pods it must run: for every bound pod the key
-/// `/nodes/<node>/desired/pods/<uid>` equals what the node needs of it (`DesiredPod`), and the node
-/// may read the ConfigMaps and Secrets that the pod names (`Grants`).
+/// Sends pods to their nodes. For every bound pod, it writes a `DesiredPod` to
+/// `/nodes/<node>/desired/pods/<uid>`, and lets the node read the pod's ConfigMaps and Secrets
+/// (`Grants`).
 ///
-/// It has no leader, so that no failover ever keeps a pod from starting: each write compares the
-/// pod (or its absence) that it follows from, so all copies may act at once and on old views.
+/// It has no leader, so that a failover never delays a pod's start. Each write compares the pod, or
+/// its absence, so all replicas may run concurrently and on stale views.
 public struct Dispatcher: Reconciler {
   public let name = "dispatcher"
   public let electsLeader = false
   public let collections: [Collection]
 
-  /// `kinds`: those that the cluster can have objects of.
+  /// `kinds` lists the kinds that can exist in the cluster.
   public init(kinds: [Kind] = Kind.all) {
     let read: [Kind] = [
       .csiDriver, .namespace, .node, .persistentVolume, .persistentVolumeClaim, .pod,
@@ -23,7 +23,7 @@ public struct Dispatcher: Reconciler {
     collections = read.filter(kinds.contains).map(Collection.objects) + [.nodes]
   }
 
-  // MARK: - What to look at
+  // MARK: - Watched changes
 
   public func affectedKeys(
     old: StoredObject?, new: StoredObject?, in view: ClusterView
@@ -55,15 +55,15 @@ public struct Dispatcher: Reconciler {
     return keys.map(WorkKey.key)
   }
 
-  /// The desired key of a pod; nil if it is bound to no node.
+  /// Returns the key of a pod's desired state, or nil if the pod is not bound.
   private static func desiredKey(of pod: StoredObject) -> StoreKey? {
     guard let node = pod.pod?.node, !node.isEmpty else { return nil }
     let desiredKey = StoreKey.desiredPod(node: node, uid: pod.meta.uid)
-    // A name with a slash, or none, would lead to somebody else's keys.
+    // An empty node name, or one with a slash, would produce a key of another node.
     return StoreKey(desiredKey.bytes) == desiredKey ? desiredKey : nil
   }
 
-  /// The pods whose desired values may lack what this object says.
+  /// Returns the pods whose desired state may need data from this object.
   private static func pods(
     dependingOn object: StoredObject, _ key: ObjectKey, in view: ClusterView
   ) -> [StoredObject] {
@@ -111,14 +111,14 @@ public struct Dispatcher: Reconciler {
     }
     let existing = view[desiredKey]
     if let pod = view.object(uid: uid), pod.objectKey?.kind == .pod, pod.pod?.node == node {
-      // A pod that ended before its node heard of it must not begin now.
+      // A pod that reached a terminal phase before it was sent to its node must not start now.
       let isFinished = pod.pod?.isTerminal == true && !pod.meta.isBeingDeleted
-      // A node has its static pods from elsewhere.
+      // A node reads its static pods from another source.
       if existing == nil, isFinished || MirrorPods.staticPodUID(of: pod) != nil { return .nothing }
       // An unreadable desired pod appears as an empty one, and is written again.
       let previous = existing?.json.isEmpty == false ? existing?.json : nil
       let desired = DesiredPod(pod, on: node, previous: previous, in: view)
-      // What an earlier version wrote in other words is no news for the node.
+      // A value that an earlier version encoded differently is not rewritten.
       if existing?.json.isEquivalent(to: desired.value, of: .pod) == true { return .nothing }
       let grants = Grants(node: node, view: view).intents(for: desired.value, uid: uid)
       return Plan([
@@ -137,8 +137,8 @@ public struct Dispatcher: Reconciler {
     return Plan([Step([.remove(existing)], guards: Self.absenceGuards(of: existing, in: view))])
   }
 
-  /// That the pod is still gone, or its name another pod's, when the node is told to stop it: this
-  /// view may be older than the pod.
+  /// Returns guards that the pod is still deleted, or replaced by another with the same name,
+  /// because the view may be stale.
   private static func absenceGuards(of existing: StoredObject, in view: ClusterView) -> [Guard] {
     let meta = existing.meta
     guard !meta.namespace.isEmpty, !meta.name.isEmpty else { return [] }

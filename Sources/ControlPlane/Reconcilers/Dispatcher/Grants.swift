@@ -3,22 +3,22 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// The keys by which the store lets a node read the ConfigMaps and Secrets that its pods name.
+/// The store keys that authorize a node to read the ConfigMaps and Secrets that its pods use.
 ///
-/// A grant is given in the transaction that tells the node of a pod. Its value names the pods that
-/// need it, so a copy of the dispatcher that has not seen the newest of them cannot take it back.
+/// A grant is written in the transaction that sends a pod to the node. Its value lists the pods
+/// that need it, so a dispatcher replica that has not seen the newest pod cannot revoke it.
 ///
-/// The root certificates are public, and every pod names them. Their grant has no value, so that
-/// pods do not contend for it, and it stays as long as its node and its namespace do.
+/// The root certificates are public, and every pod uses them. Their grant has no value, to avoid
+/// write conflicts between pods, and exists as long as its node and namespace do.
 struct Grants {
   let node: String
   let view: ClusterView
 
-  /// A transaction holds 128 compares. A pod's further grants follow by themselves, each in its own
-  /// transaction.
+  /// A transaction holds at most 128 compares. Any further grants of a pod are written in separate
+  /// transactions.
   private static let perStepMax = 60
 
-  /// The grants that are to be written together with a desired pod.
+  /// Returns the grants to write together with a desired pod.
   func intents(for pod: JSONObject, uid: String) -> [Intent] {
     let missing = Self.sources(of: pod).filter { !isGranted($0, to: uid) }
     return missing.prefix(Self.perStepMax).map {
@@ -26,13 +26,13 @@ struct Grants {
     }
   }
 
-  /// The grants to look at after a desired pod came, changed or went.
+  /// Returns the grants to reconcile after a desired pod was added, changed or deleted.
   func keys(ofDesired pod: StoredObject, uid: String) -> [StoreKey] {
     let isDeleted = view[pod.key] == nil
     return Self.sources(of: pod.json).filter { isDeleted || !isGranted($0, to: uid) }.map(key)
   }
 
-  /// Makes the grant of one source agree with the node's desired pods.
+  /// Reconciles the grant for one source with the node's desired pods.
   func plan(_ source: ObjectKey) -> Plan {
     let existing = view[key(source)]
     if Self.isPublic(source), existing != nil, view[ObjectKey(.node, name: node)] != nil,
@@ -47,14 +47,14 @@ struct Grants {
         else { return nil }
         return before.contains(uid) || Self.sources(of: entry.json).contains(source) ? uid : nil
       })
-    // This also spares an administrator's own grants, which name no pod.
+    // This also preserves grants that an administrator created, which list no pods.
     let isUpToDate = Self.isPublic(source) ? pods.isEmpty == (existing == nil) : pods == before
     if isUpToDate { return .nothing }
     if pods.isEmpty, let existing { return Plan([Step([.remove(existing)])]) }
     return Plan([Step([grantIntent(source, to: pods)])])
   }
 
-  /// A pod with too many sources gets no grants. Its node refuses it and reports the limit.
+  /// A pod with too many sources gets no grants. Its node rejects it and reports the limit.
   private static func sources(of json: JSONObject) -> [ObjectKey] {
     let pod = CoreV1.Pod(json)
     let keys = PodSources.allKeys(of: pod.spec, in: pod.metadata.namespace)

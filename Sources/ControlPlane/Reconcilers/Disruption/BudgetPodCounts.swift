@@ -3,14 +3,14 @@ import Objects
 import ReconcilerKit
 import Schemas
 
-/// Works out how many pods a disruption budget expects, and how many of them must stay healthy.
+/// Computes how many pods a disruption budget expects, and how many of them must stay healthy.
 struct BudgetPodCounts {
   private(set) var expected: Int64 = 0
   private(set) var desired: Int64 = 0
-  /// The budget depends on scales, and some of its pods have no controller that could have one.
+  /// Whether the budget depends on controller scales, but some of its pods have no controller.
   private(set) var hasUnmanagedPods = false
 
-  /// The kinds whose `spec.replicas` says how many pods there should be.
+  /// The kinds whose `spec.replicas` is the expected number of pods.
   static let scalableKinds: [Kind] = [
     .deployment, .replicaSet, .replicationController, .statefulSet,
   ]
@@ -18,14 +18,14 @@ struct BudgetPodCounts {
   /// The scale of a pod's controller is not known.
   struct UnknownScale: Error {
     let message: String
-    /// A view that has not reached this revision may just not have heard of the controller.
+    /// A view that has not reached this revision may not have received the controller yet.
     let revision: Int64
   }
 
   init(spec: PolicyV1.PodDisruptionBudgetSpec, pods: [StoredObject], in view: ClusterView)
     throws(UnknownScale)
   {
-    // A value that is no number and no percentage protects every pod.
+    // A value that is neither a number nor a percentage protects every pod.
     if let maxUnavailable = spec.maxUnavailable {
       try sumControllerScales(of: pods, in: view)
       desired = max(0, expected - max(0, maxUnavailable.scaled(of: expected, rounding: .up) ?? 0))
@@ -46,7 +46,7 @@ struct BudgetPodCounts {
         hasUnmanagedPods = true
         continue
       }
-      // During a rollout the ReplicaSets together have more replicas than are wanted.
+      // During a rollout, the ReplicaSets together have more replicas than the Deployment.
       if owner.meta.controller?.kind == Kind.deployment.name {
         owner = try Self.controller(of: owner, for: pod, in: view) ?? owner
       }

@@ -5,7 +5,8 @@ public import ReconcilerKit
 import Registry
 import Schemas
 
-/// Keeps the status of each PodDisruptionBudget, which `VoluntaryEviction` spends.
+/// Maintains the status of each PodDisruptionBudget, whose allowed disruptions `VoluntaryEviction`
+/// consumes.
 public struct DisruptionReconciler: Reconciler {
   public let name = "disruption"
   public let eventSource = "controllermanager"
@@ -16,13 +17,13 @@ public struct DisruptionReconciler: Reconciler {
   /// A pod that is listed as disrupted and is not deleted within this time counts again.
   private static let deletionTimeout = Duration.seconds(120)
 
-  /// Custom workloads are followed where `kinds` has their definitions.
+  /// Custom workloads are watched if `kinds` includes CRDs.
   public init(kinds: [Kind] = Kind.all) {
     let definitions = kinds.filter { $0 == .customResourceDefinition }
     collections = .of([.podDisruptionBudget, .pod] + BudgetPodCounts.scalableKinds + definitions)
   }
 
-  // MARK: - What matters
+  // MARK: - Watched changes
 
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
@@ -30,7 +31,7 @@ public struct DisruptionReconciler: Reconciler {
     guard let key = (new ?? old)?.objectKey else { return [] }
     if key.kind == .podDisruptionBudget { return [.object(key)] }
     if key.kind == .customResourceDefinition {
-      // Its scale subresource may have come, gone or got other paths.
+      // Its scale subresource may have been added, removed or changed.
       guard old?.meta.generation != new?.meta.generation,
         let kind = view.types[definition: key.name]?.storageKind
       else { return [] }
@@ -66,8 +67,8 @@ public struct DisruptionReconciler: Reconciler {
       let stored = view[key]
     else { return .nothing }
     var budget = DisruptionBudget(stored)
-    // A view of the pods from before an eviction would give back what the eviction has spent, and
-    // one from before the budget was made might find no pods.
+    // Pods from before an eviction would restore the disruption that it consumed, and a view from
+    // before the budget's creation might contain no pods.
     let wasChangedByOthers =
       budget.status.disruptedPods?.isEmpty == false
       || budget.status.observedGeneration != stored.meta.generation
@@ -92,15 +93,15 @@ public struct DisruptionReconciler: Reconciler {
     return Plan(isChanged ? [Step([budget.update], event: event)] : [], requeueAfter: timeout)
   }
 
-  /// Keeps only those entries of `disruptedPods` whose deletion is still to come. Returns the time
-  /// until the first of them is given up.
+  /// Removes the entries of `disruptedPods` whose deletion has happened or timed out. Returns the
+  /// time until the next timeout.
   private static func pruneDisrupted(
     of budget: inout DisruptionBudget, pods: [StoredObject], now: WallTime
   ) -> Duration? {
     guard let listed = budget.status.disruptedPods else { return nil }
     var remaining = JSONObject()
     var waits: [Duration] = []
-    // A pod that is younger than its entry has only taken the name, as a StatefulSet's does.
+    // A pod that is newer than its entry only reuses the name, as StatefulSet pods do.
     for pod in pods where !pod.meta.isBeingDeleted && pod.createRevision < budget.stored.modRevision
     {
       guard let time = listed[pod.meta.name]?.string.flatMap(WallTime.init(rfc3339:)),
@@ -148,7 +149,7 @@ public struct DisruptionReconciler: Reconciler {
         + "\".spec.minAvailable\" field of the PDB to an integer value.")
   }
 
-  /// Spells the selector as Kubernetes' events do.
+  /// Formats the selector as in Kubernetes' events.
   private static func selectorText(of budget: StoredObject) -> String {
     let selector = PolicyV1.PodDisruptionBudget(budget).spec.selector ?? .empty
     let labels = selector.matchLabels.entries.sorted(by: <).map { "\($0.name): \($0.value)," }

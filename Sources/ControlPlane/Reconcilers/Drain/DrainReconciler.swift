@@ -4,18 +4,19 @@ import NetworkModel
 public import Objects
 public import ReconcilerKit
 
-/// Lets a deleted pod stop as soon as no proxy chooses it for new connections any more.
+/// Allows a deleted pod to stop as soon as no proxy sends new connections to it.
 ///
-///     dispatcher   tells the node of the deletion, with `drainSeconds`: the node waits
+///     dispatcher   sends the deletion to the node, with `drainSeconds`: the node waits
 ///     network      records the pod's endpoints as terminating
 ///     drain        writes /network/drains/<uid>, at revision R
 ///     each proxy   reads the key after those records, and acknowledges R
 ///     drain        removes `drainSeconds` and the key: the node stops the pod
 ///
-/// A node that evicts a pod, or shuts down, begins this itself: it reports the pod as not ready and
+/// A node that evicts a pod or shuts down starts this itself: it reports the pod as not ready and
 /// as a `DisruptionTarget`, and waits for `drained`.
 ///
-/// The node counts the seconds itself, so whoever fails here only makes the pod wait them out.
+/// The node enforces the timeout itself, so a failure here only makes the pod wait for the full
+/// time.
 public struct DrainReconciler: Reconciler {
   public let name = "drain"
   public let electsLeader = true
@@ -25,7 +26,7 @@ public struct DrainReconciler: Reconciler {
 
   public init() {}
 
-  // MARK: - What matters
+  // MARK: - Watched changes
 
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
@@ -44,7 +45,7 @@ public struct DrainReconciler: Reconciler {
       let nodes = Set(removed.compactMap(\.node)).sorted()
       return Self.keys(ofTerminating: nodes.flatMap(view.pods(onNode:)))
     case .actualProxy:
-      // The drains' keys sort before those of all records.
+      // Drain keys sort before all record keys.
       let drains = view.objects(in: .network).prefix { $0.key.bytes.hasPrefix(DrainKey.prefix) }
       return drains.map { .key($0.key) }
     case .record, .grant, .actualPod, .actualNode, .heartbeat, .candidate, .policy, .balancer,
@@ -74,7 +75,7 @@ public struct DrainReconciler: Reconciler {
     if let request = view[drainKey] {
       return drain.isAcknowledged(request.modRevision) ? release : .nothing
     }
-    // For a deleted pod the dispatcher has asked these two questions.
+    // For a deleted pod, the dispatcher has already made these two checks.
     if pod.isBeingTerminatedByNode {
       guard drain.isProxied else { return release }
       guard drain.awaitsAcknowledgements else { return .nothing }
@@ -83,14 +84,15 @@ public struct DrainReconciler: Reconciler {
     return Plan([Step([.put(drainKey, JSONObject(), from: nil)], guards: [.unchanged(desired)])])
   }
 
-  /// Returns the desired pod that lets the node go on; nil if the node waits for no proxy.
+  /// Returns the desired pod that lets the node proceed, or nil if the node is not waiting for
+  /// proxies.
   private static func released(_ desired: StoredObject, of pod: StoredObject) -> JSONObject? {
     var released = desired.json.without(PodDrain.delayField)
     if pod.isBeingTerminatedByNode, desired.json[PodDrain.drainedField] == nil {
       released[PodDrain.drainedField] = true
       return released
     }
-    // A pod that waits for the fixed time asks no proxy.
+    // A pod with a fixed delay does not wait for acknowledgements.
     let isWaiting = desired.json[PodDrain.delayField]?.int64 == PodDrain.secondsMax
     return pod.meta.isBeingDeleted && isWaiting ? released : nil
   }

@@ -4,22 +4,23 @@ import NetworkModel
 import Objects
 import ReconcilerKit
 
-/// Returns whether an ending pod must wait for the proxies, and how far it has left its Services.
+/// Determines whether a terminating pod must wait for the proxies, and whether it has been removed
+/// from its Services.
 struct PodDrain {
   let pod: StoredObject
   let view: ClusterView
 
-  /// The member of a desired pod that holds its stop back.
+  /// The field of a desired pod that delays stopping it.
   static let delayField = "drainSeconds"
-  /// The member of a desired pod that lets a node stop a pod which it has itself decided to end.
+  /// The field of a desired pod that lets a node stop a pod whose termination the node initiated.
   static let drainedField = "drained"
-  /// The node stops the pod after this time, whatever has become of proxies and reconcilers.
+  /// The node stops the pod after this time, regardless of proxies and reconcilers.
   static let secondsMax: Int64 = 5
   /// Each drain costs a write by every proxy, so larger clusters wait for a fixed time instead.
   private static let acknowledgingNodesMax = 100
   private static let fixedSeconds: Int64 = 1
 
-  /// The longest time that the pod is to wait; nil if waiting would spare no connection.
+  /// The maximum time that the pod waits, or nil if waiting would not protect any connection.
   var seconds: Int64? {
     guard pod.meta.isBeingDeleted, pod.pod?.isReady == true, isProxied else { return nil }
     return awaitsAcknowledgements ? Self.secondsMax : Self.fixedSeconds
@@ -31,10 +32,10 @@ struct PodDrain {
 
   var awaitsAcknowledgements: Bool { view.count(of: .node) <= Self.acknowledgingNodesMax }
 
-  /// Returns whether the records of all its Services know that it ends.
+  /// Whether the endpoint records of all its Services reflect the termination.
   ///
-  /// A ready pod must be listed as terminating. If it is not listed at all, the record that brings
-  /// it in may still be on its way.
+  /// A ready pod must be listed as terminating. If it is not listed at all, the record that adds it
+  /// may not have arrived yet.
   var isRecorded: Bool {
     serviceAddresses.allSatisfy { service, address in
       let states = view.endpointsRecords(of: service).flatMap(\.endpoints)
@@ -43,7 +44,7 @@ struct PodDrain {
     }
   }
 
-  /// Returns whether the kernel of every live proxy holds this revision.
+  /// Returns whether every live proxy has applied this revision to its kernel.
   func isAcknowledged(_ revision: Int64) -> Bool {
     view.members(of: .proxyReports).allSatisfy {
       !hasNode($0) || ProxyReport($0.json).acknowledged >= revision
@@ -55,9 +56,9 @@ struct PodDrain {
     return view[ObjectKey(.node, name: node)] != nil
   }
 
-  /// The Services whose proxies drop the pod because it is deleted, once for each address by which
-  /// they know it. One that publishes addresses that are not ready keeps the pod until its end, and
-  /// one that is deleted keeps its slices.
+  /// The Services whose proxies stop using the pod when it is deleted, once per pod address.
+  /// Excludes Services that publish unready addresses, which use the pod until it exits, and
+  /// deleted Services, whose slices no longer change.
   private var serviceAddresses: [(service: ServiceName, address: IPAddress)] {
     let addresses = ServicePods.addresses(of: pod).compactMap { IPAddress($0) }
     guard !addresses.isEmpty else { return [] }
@@ -78,7 +79,8 @@ struct PodDrain {
 }
 
 extension StoredObject {
-  /// The pod still runs, but its node has said that it will end it, and that it is not ready.
+  /// Whether the pod is still running, but its node has reported that it is not ready and will be
+  /// terminated.
   var isBeingTerminatedByNode: Bool {
     guard let pod, !pod.isReady, !pod.isTerminal else { return false }
     return CoreV1.Pod(self).status.conditions["DisruptionTarget"]?.reason == "TerminationByKubelet"

@@ -3,9 +3,9 @@ import NetworkModel
 public import Objects
 public import ReconcilerKit
 
-/// Keeps the EndpointSlices of Services that select pods (kube-controller-manager's
-/// endpointslice controller). Slices that others made are left alone; what a Service leaves behind
-/// when it goes is garbage of its own.
+/// Maintains the EndpointSlices of Services with a selector (kube-controller-manager's
+/// endpointslice controller). Slices of other managers are not modified. The garbage collector
+/// removes the slices of a deleted Service.
 public struct EndpointSliceReconciler: Reconciler {
   public let name = "endpointslice"
   public let electsLeader = true
@@ -22,7 +22,7 @@ public struct EndpointSliceReconciler: Reconciler {
 
   public init() {}
 
-  // MARK: - What matters
+  // MARK: - Watched changes
 
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
@@ -63,8 +63,8 @@ public struct EndpointSliceReconciler: Reconciler {
     let all = Self.slices(of: service, in: view)
     let own = all.filter { $0.meta.labels[Self.managerLabel] == Self.manager }
     guard let pods = ServicePods(service) else {
-      // The slices of a former selector carry the traffic until others are there. Kubernetes keeps
-      // them forever, and so sends clients to pods that are gone.
+      // After a selector is removed, its slices keep serving traffic until other slices exist.
+      // Kubernetes keeps them forever, and so sends clients to deleted pods.
       guard own.count < all.count || CoreV1.Service(service).spec.type == "ExternalName" else {
         return .nothing
       }
@@ -98,7 +98,7 @@ public struct EndpointSliceReconciler: Reconciler {
       .filter { !$0.meta.isBeingDeleted }
   }
 
-  /// The endpoints by the ports that they have.
+  /// Returns the desired endpoints, grouped by ports.
   private static func desiredEndpoints(
     _ pods: ServicePods, _ family: String, in view: ClusterView
   ) -> [EndpointPorts: [DiscoveryV1.Endpoint]] {

@@ -2,10 +2,11 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Copies the hand-written Endpoints of a Service without a selector into EndpointSlices, which are
-/// all that proxies follow (kube-controller-manager's endpointslice-mirroring controller).
+/// Copies the manually managed Endpoints of a Service without a selector into EndpointSlices,
+/// because proxies only watch slices (kube-controller-manager's endpointslice-mirroring
+/// controller).
 ///
-/// The slices belong to the Endpoints, so the garbage collector removes them with it.
+/// The slices are owned by the Endpoints, so the garbage collector deletes them with it.
 public struct EndpointsMirror: Reconciler {
   public let name = "endpointslice-mirroring"
   public let electsLeader = true
@@ -64,7 +65,7 @@ public struct EndpointsMirror: Reconciler {
       && !object.meta.isBeingDeleted
   }
 
-  /// Returns the endpoints of one address family, by the ports that they have.
+  /// Returns the endpoints of one address family, grouped by ports.
   private static func desiredEndpoints(
     from endpoints: StoredObject, _ family: String
   ) -> [EndpointPorts: [DiscoveryV1.Endpoint]] {

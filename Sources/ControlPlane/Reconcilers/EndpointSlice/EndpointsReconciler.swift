@@ -3,8 +3,9 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Keeps the Endpoints of Services that select pods, for clients that read them still
-/// (kube-controller-manager's endpoints controller). Endpoints of other Services are users'.
+/// Maintains the Endpoints of Services with a selector, for clients that still read them
+/// (kube-controller-manager's endpoints controller). The Endpoints of other Services are managed by
+/// users.
 public struct EndpointsReconciler: Reconciler {
   public let name = "endpoints"
   public let electsLeader = true
@@ -17,7 +18,8 @@ public struct EndpointsReconciler: Reconciler {
   static let managerLabel = "endpoints.kubernetes.io/managed-by"
   static let manager = "endpoint-controller"
   static let overCapacityAnnotation = "endpoints.kubernetes.io/over-capacity"
-  /// Addresses of one object; the rest is only in slices.
+  /// The maximum number of addresses in one Endpoints object. Further addresses appear only in
+  /// slices.
   static let addressesMax = 1000
 
   public init() {}
@@ -44,8 +46,8 @@ public struct EndpointsReconciler: Reconciler {
     let endpointsKey = ObjectKey(.endpoints, namespace: serviceKey.namespace, name: serviceKey.name)
     let old = view[endpointsKey]
     guard let service = view[serviceKey] else {
-      // The registry deletes them with their Service, but an older release did not. Those that
-      // somebody else made may be waiting for theirs.
+      // The registry deletes Endpoints with their Service, but an older release did not. Endpoints
+      // that a user created may be waiting for their Service.
       guard let old, old.meta.labels[Self.managerLabel] == Self.manager else { return .nothing }
       let deletion = Intent.delete(old, DeleteOptions())
       return Plan([Step([deletion], guards: [.absent(.object(serviceKey))])])

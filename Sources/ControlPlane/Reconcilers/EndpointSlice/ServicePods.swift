@@ -4,8 +4,8 @@ import NetworkModel
 import Objects
 import ReconcilerKit
 
-/// A Service that selects pods, and what of them stands behind it. Both reconcilers of endpoints
-/// read pods through this.
+/// A Service with a selector, and the pods that back it. Shared by the Endpoints and EndpointSlice
+/// reconcilers.
 struct ServicePods {
   let service: StoredObject
   let key: ObjectKey
@@ -14,7 +14,8 @@ struct ServicePods {
 
   static let headlessLabel = "service.kubernetes.io/headless"
 
-  /// Nil for what is no Service with a selector: others say where such a one leads.
+  /// Returns nil unless the object is a Service with a selector. The endpoints of other Services
+  /// are managed externally.
   init?(_ service: StoredObject) {
     let spec = CoreV1.Service(service).spec
     guard let key = service.objectKey, key.kind == .service, spec.type != "ExternalName" else {
@@ -33,14 +34,14 @@ struct ServicePods {
   /// The Service's IP families, by default IPv4.
   var families: [String] { spec.ipFamilies.isEmpty ? ["IPv4"] : spec.ipFamilies }
 
-  /// Returns the selected pods that have an address and have not ended, sorted by name.
+  /// Returns the selected pods that have an IP address and are not terminal, sorted by name.
   func pods(in view: ClusterView) -> [StoredObject] {
     view.objects(.pod, in: key.namespace, matching: selector).filter {
       $0.pod?.isTerminal == false && !Self.addresses(of: $0).isEmpty
     }
   }
 
-  /// Returns the group of each pod by its uid, if the Service weighs groups of pods.
+  /// Returns the group of each pod by uid, if the Service has traffic weights.
   func groups(in view: ClusterView) -> [String: String] {
     let text = service.meta.annotations[TrafficWeights.annotation]
     guard let weights = text.flatMap(TrafficWeights.init) else { return [:] }
@@ -61,21 +62,21 @@ struct ServicePods {
     }
   }
 
-  /// The pod's first address of a family.
+  /// Returns the pod's first IP address of a family.
   static func address(of pod: StoredObject, _ family: String) -> String? {
     addresses(of: pod).first { Self.family(of: $0) == family }
   }
 
   static func family(of address: String) -> String { address.contains(":") ? "IPv6" : "IPv4" }
 
-  /// A pod has a name of its own within the Service that its `subdomain` names.
+  /// Returns a pod's hostname if its `subdomain` is the name of this Service.
   func hostname(of pod: StoredObject) -> String? {
     let spec = CoreV1.Pod(pod).spec
     return !spec.hostname.isEmpty && spec.subdomain == key.name ? spec.hostname : nil
   }
 
-  /// The numbers that the Service's ports have on a pod: a port with a name that the pod does not
-  /// know is left out (endpoint-slice-controller FindPort).
+  /// Resolves the Service's target ports on a pod. Named ports that the pod does not have are
+  /// omitted (endpoint-slice-controller FindPort).
   func ports(on pod: StoredObject) -> [EndpointPort] {
     var named: [[String]: Int64]?
     return spec.ports.compactMap { port in
@@ -106,7 +107,8 @@ struct ServicePods {
     return numbers
   }
 
-  /// Labels of what is made for the Service: its own, and whether it has an address.
+  /// Returns the labels for the Service's endpoint objects: the Service's labels, the headless
+  /// label and `extra`.
   func labels(_ extra: [(String, String)]) -> StringMap {
     var labels = StringMap(service.meta.labels)
     labels[Self.headlessLabel] = isHeadless ? "" : nil
@@ -114,9 +116,9 @@ struct ServicePods {
     return labels
   }
 
-  // MARK: - What matters
+  // MARK: - Watched changes
 
-  /// The Services whose endpoints a change of a pod can change.
+  /// Returns the Services whose endpoints a pod change can affect.
   static func keys(
     ofPod old: StoredObject?, _ new: StoredObject?, in view: ClusterView
   ) -> [WorkKey] {

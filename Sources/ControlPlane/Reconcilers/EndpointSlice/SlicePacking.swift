@@ -4,9 +4,9 @@ import NetworkModel
 import Objects
 import ReconcilerKit
 
-/// Puts the wanted endpoints of one address family into slices with few writes: slices that must
-/// change anyway are filled first, then one that has room, then new ones (KEP-752; k8s.io/
-/// endpointslice reconciler).
+/// Packs the desired endpoints of one address family into slices with few writes: it fills slices
+/// that must change anyway, then one with spare capacity, and then creates new ones (KEP-752;
+/// k8s.io/endpointslice reconciler).
 struct SlicePacking {
   /// kube-controller-manager's `--max-endpoints-per-slice`.
   static let endpointsMax = 100
@@ -17,9 +17,9 @@ struct SlicePacking {
     let key: ObjectKey
     /// The labels that the slices inherit.
     let labels: StringMap
-    /// The name by which their reconciler knows the slices as its own.
+    /// The value of the managed-by label, which identifies the slices' reconciler.
     let manager: String
-    /// The group of each pod by its uid, for a Service with `TrafficWeights`.
+    /// The group of each pod by uid, for a Service with `TrafficWeights`.
     var groups: [String: String] = [:]
   }
 
@@ -40,22 +40,23 @@ struct SlicePacking {
     self.desired = desired
   }
 
-  /// One slice as it is and as it is to be.
+  /// An existing slice and its new endpoints.
   private struct Draft {
     let old: StoredObject
     var endpoints: [Endpoint]
-    /// Its content changes, not only what it says of the Service.
+    /// Whether the endpoints change, not only the metadata.
     var isChanged: Bool
   }
 
-  /// Each writes one slice; none relies on another.
+  /// Returns independent steps, each of which writes one slice.
   func steps(random: inout PRNG) -> [Step] {
     var groups: [EndpointPorts: [StoredObject]] = [:]
     for slice in slices {
       groups[Self.ports(of: slice), default: []].append(slice)
     }
     var sets = Set(desired.keys).union(groups.keys).sorted()
-    // A Service always has a slice, be it empty: who follows slices then knows of it.
+    // A Service always has at least one slice, even an empty one, so that clients that watch slices
+    // see it.
     if sets.isEmpty { sets = [EndpointPorts([])] }
     var steps: [Step] = []
     var emptied: [StoredObject] = []
@@ -76,7 +77,8 @@ struct SlicePacking {
       unplaced += added.map { ($0, ports) }
       if needsPlaceholder, groups.isEmpty { steps.append(createStep([], ports, &random)) }
     }
-    // Between a deletion and a creation, a Service that gains a port would refuse at all its ports.
+    // Emptied slices are reused. Between a deletion and a creation, a Service that gains a port
+    // would reject connections on all ports.
     for (endpoints, ports) in unplaced {
       let refilling = emptied.popLast().map { refill($0, with: endpoints, ports) }
       steps.append(refilling ?? createStep(endpoints, ports, &random))
@@ -88,12 +90,13 @@ struct SlicePacking {
     EndpointPorts(DiscoveryV1.EndpointSlice(slice).ports.compactMap(EndpointPort.init))
   }
 
-  /// Pods on a host's network share an address, and a hand-written endpoint may name no pod.
+  /// Identifies an endpoint. Host-network pods share an address, and a manually created endpoint
+  /// may have no pod.
   private static func identity(of endpoint: Endpoint) -> [String?] {
     [endpoint.targetRef?.uid, endpoint.addresses.first]
   }
 
-  /// What stays where it is, as it is to be.
+  /// Returns each slice with only its still desired endpoints, in their updated form.
   private func drafts(_ slices: [StoredObject], _ desired: [Endpoint]) -> [Draft] {
     var unplaced = Dictionary(desired.map { (Self.identity(of: $0), $0) }) { first, _ in first }
     return slices.map { slice in
@@ -103,7 +106,7 @@ struct SlicePacking {
     }
   }
 
-  /// Adds what no draft has; gives what needs new slices.
+  /// Adds the missing endpoints to the drafts, and returns the groups that need new slices.
   private func fill(_ drafts: inout [Draft], with desired: [Endpoint]) -> [[Endpoint]] {
     let placed = Set(drafts.flatMap { $0.endpoints.map(Self.identity) })
     var rest = desired.filter { !placed.contains(Self.identity(of: $0)) }[...]
@@ -118,7 +121,7 @@ struct SlicePacking {
       rest = rest.dropFirst(Self.endpointsMax)
     }
     guard !rest.isEmpty else { return added }
-    // The fullest that takes all of it: slices stay few.
+    // Use the fullest slice that fits all remaining endpoints, to keep the number of slices low.
     let fitting = drafts.indices.filter {
       drafts[$0].endpoints.count + rest.count <= Self.endpointsMax
     }

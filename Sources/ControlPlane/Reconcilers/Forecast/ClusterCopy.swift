@@ -7,7 +7,8 @@ import Schemas
 
 /// Runs the real reconcilers and the scheduler on a copy of the cluster's state, in memory.
 ///
-/// Only the keys that a write concerns are planned, so the result is what that write causes.
+/// Only the keys that a write affects are reconciled, so the result shows the effects of that write
+/// alone.
 struct ClusterCopy {
   struct WorkItem: Hashable {
     let reconciler: Int
@@ -17,7 +18,7 @@ struct ClusterCopy {
   private(set) var view: ClusterView
   private(set) var now: WallTime
   private(set) var revision: Int64
-  /// The keys that were written since the caller last emptied this.
+  /// The keys that were written since the caller last cleared this set.
   var writtenKeys: Set<StoreKey> = []
   /// The rejection of each key whose last plan had one.
   private(set) var rejections: [WorkItem: Rejection] = [:]
@@ -113,7 +114,7 @@ struct ClusterCopy {
     commit(try transaction(for: Step([intent]), by: registry, &context))
   }
 
-  /// Plans keys until none is left. Rejected ones are tried again first.
+  /// Reconciles keys until the queue is empty. Rejected keys are retried first.
   mutating func runUntilIdle() {
     for work in exchange(&rejected, with: []) { enqueue(work) }
     while !isOverLimit, let work = queue.popFirst() {

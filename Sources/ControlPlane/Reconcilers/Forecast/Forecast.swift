@@ -45,7 +45,7 @@ public struct Forecast: Sendable {
   public private(set) var unchangedCount = 0
   public private(set) var workloads: [WorkloadForecast] = []
   public private(set) var warnings: [Finding] = []
-  /// Refused writes, pods that cannot start, and Services that lose all endpoints.
+  /// Rejected writes, pods that cannot start, and Services that lose all endpoints.
   public private(set) var problems: [Finding] = []
   /// Descriptions of the factors that are not predicted.
   public private(set) var unknowns: [String] = []
@@ -56,7 +56,7 @@ public struct Forecast: Sendable {
     .mutatingWebhookConfiguration, .validatingWebhookConfiguration,
   ]
 
-  /// `view` has every API object except events, the allocations and the volume orders.
+  /// `view` must have every API object except events, plus the allocations and the desired volumes.
   public init(
     of writes: [Write], in view: ClusterView, at revision: Int64, settings: Settings,
     context: PlanContext
@@ -91,7 +91,7 @@ public struct Forecast: Sendable {
     unknowns = unknowns(in: copy)
   }
 
-  /// Removes what is about other objects than these.
+  /// Removes the results for objects that are not visible.
   public mutating func restrict(to isVisible: (ObjectKey) -> Bool) {
     workloads.removeAll { !isVisible($0.key) }
     warnings.removeAll { $0.key.map(isVisible) == false }
@@ -180,7 +180,7 @@ public struct Forecast: Sendable {
     }
   }
 
-  /// Alternates between the control plane and the nodes, until no pod changes any more.
+  /// Alternates between the control plane and the nodes, until no more pods change.
   private mutating func run(
     _ copy: inout ClusterCopy, from initial: ClusterView, _ check: StartCheck
   ) {

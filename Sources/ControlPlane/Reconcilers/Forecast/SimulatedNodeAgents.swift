@@ -4,17 +4,17 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Stands in for the node agents in a forecast: they stop pods, create volumes, and start every new
-/// pod that passes the `StartCheck`.
+/// Simulates the node agents in a forecast: they stop pods, create volumes, and start every new pod
+/// that passes the `StartCheck`.
 struct SimulatedNodeAgents {
-  /// The state before the forecast. Its pods stay as ready or unready as they are.
+  /// The state before the forecast. The readiness of its pods does not change.
   let initial: ClusterView
   private let check: StartCheck
   private var addressCount: UInt32 = 0
 
   init(initial: ClusterView, check: StartCheck) { (self.initial, self.check) = (initial, check) }
 
-  /// Responds to these writes.
+  /// Simulates the nodes' responses to writes of these keys.
   mutating func respond(on keys: Set<StoreKey>, in copy: inout ClusterCopy) {
     let objects = keys.compactMap { copy.view[$0] }.sorted { $0.keyBytes < $1.keyBytes }
     for object in objects {

@@ -3,7 +3,7 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Finds the reasons for which every node would refuse to start a pod.
+/// Finds the reasons why every node would fail to start a pod.
 struct StartCheck {
   let isValidImage: (String) -> Bool
 

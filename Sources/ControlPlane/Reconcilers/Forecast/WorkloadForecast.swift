@@ -8,9 +8,9 @@ public struct WorkloadForecast: Sendable {
   public let key: ObjectKey
   /// The existing pods that are deleted, or whose containers are restarted with another image.
   public private(set) var stopped: [String] = []
-  /// The number of pods that start, including the replacements of those.
+  /// The number of pods that start, including the replacements of stopped ones.
   public private(set) var startedCount = 0
-  /// The number of new pods that stay Pending, by the reason.
+  /// The number of new pods that stay Pending, by reason.
   public private(set) var pending: [String: Int] = [:]
   /// Whether a Pending pod waits for a program that the forecast does not run.
   private(set) var dependsOnOthers = false

@@ -3,36 +3,36 @@ public import Objects
 public import ReconcilerKit
 import Schemas
 
-/// Removes what has lost its owners (kube-controller-manager's garbage collector):
+/// Deletes objects whose owners no longer exist (kube-controller-manager's garbage collector):
 ///
-/// - in the background: an object whose owners are all gone goes too,
-/// - in the foreground (`foregroundDeletion`): an owner waits until the dependents that block its
-///   deletion are gone,
-/// - orphaning (`orphanFinalizer`): an owner waits until no dependent names it any more.
+/// - Background: an object is deleted once all its owners are deleted.
+/// - Foreground (`foregroundDeletion`): an owner remains until the dependents that block its
+///   deletion are deleted.
+/// - Orphan (`orphanFinalizer`): an owner remains until no dependent refers to it.
 ///
-/// An owner is gone when no object of its kind and uid is there. Before a dependent goes, the store
-/// itself compares that the owner's key is empty or holds another object: so a view that has not
-/// heard of an owner yet removes nothing. The component plans only once all collections are listed.
-/// Owners of kinds that are neither built in nor defined are never taken for gone.
+/// An owner counts as deleted if no object has its kind and uid. Each deletion of a dependent
+/// compares in the store that the owner's key is empty or holds another object, so a stale view
+/// deletes nothing. Planning starts only after all collections are listed. Owners of unknown kinds
+/// are never treated as deleted.
 public struct GarbageCollector: Reconciler {
   public let name = "garbage-collector"
   public let electsLeader = true
   public let collections: [Collection]
 
-  /// Dependents dealt with in one plan of their owner.
+  /// The maximum number of dependents that one plan of their owner updates.
   static let dependentsPerPlanMax = 500
-  /// Owners that are found to be gone in one transaction, of its 128 operations.
+  /// The maximum number of deleted owners that one transaction verifies, of its 128 operations.
   static let deletedOwnersMax = 32
 
   static let foregroundFinalizer = "foregroundDeletion"
   static let orphanFinalizer = "orphan"
 
-  /// Of these kinds; events have no owners.
+  /// Collects objects of these kinds, except events, which have no owners.
   public init(kinds: [Kind] = Kind.all) {
     collections = .of(kinds.filter { $0 != .event })
   }
 
-  // MARK: - What matters
+  // MARK: - Watched changes
 
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
@@ -40,20 +40,20 @@ public struct GarbageCollector: Reconciler {
     guard let key = (new ?? old)?.objectKey, key.kind != .event else { return [] }
     var keys: [WorkKey] = []
     if let new, Self.needsOwnerCheck(old, new) { keys.append(.object(key)) }
-    // Its dependents, once it is gone or begins to wait for them.
+    // Queue the object's dependents when it is deleted or starts waiting for them.
     if let old, new?.meta.uid != old.meta.uid {
       keys += view.dependents(of: old.meta.uid).map { .key($0.key) }
     }
     if let new, Self.isDeletingInForeground(new), old.map(Self.isDeletingInForeground) != true {
       keys += view.dependents(of: new.meta.uid).map { .key($0.key) }
     }
-    // Owners of a kind that nobody knew can now be found to be gone.
+    // Owners of a previously unknown kind can now be recognized as deleted.
     if key.kind == .customResourceDefinition, old != nil,
       let kind = view.types[definition: key.name]?.storageKind
     {
       keys += view.orphans(of: kind).map { .key($0.key) }
     }
-    // Its owners, which may wait for it.
+    // Queue the object's owners, which may be waiting for it.
     for uid in Self.ownerUIDs(old, new) {
       guard let owner = view.object(uid: uid), Self.awaitsDependents(owner) else { continue }
       let key = WorkKey.key(owner.key)
@@ -75,7 +75,7 @@ public struct GarbageCollector: Reconciler {
     return owners.map(\.uid).filter { seen.insert($0).inserted }
   }
 
-  /// On its way out, and waiting for its dependents.
+  /// Whether the owner is being deleted and is waiting for its dependents.
   private static func awaitsDependents(_ owner: StoredObject) -> Bool {
     owner.meta.isBeingDeleted
       && (owner.meta.finalizers.contains(foregroundFinalizer)
@@ -106,7 +106,7 @@ public struct GarbageCollector: Reconciler {
     return Ownership(of: object, objectKey, in: view).plan
   }
 
-  /// Takes the owner out of its dependents, and then the finalizer off the owner.
+  /// Removes the owner's references from its dependents, and then the owner's finalizer.
   private static func orphanDependents(_ owner: StoredObject, in view: ClusterView) -> Plan {
     let dependents = view.dependents(of: owner.meta.uid)
     guard dependents.isEmpty else {
@@ -118,8 +118,8 @@ public struct GarbageCollector: Reconciler {
     return removeFinalizer(orphanFinalizer, from: owner, in: view)
   }
 
-  /// Takes the finalizer off an owner for which no dependent is left to wait. The dependents
-  /// themselves are dealt with under their own keys.
+  /// Removes the foreground finalizer once no dependent blocks the owner. The dependents are
+  /// deleted under their own keys.
   private static func finishForegroundDeletion(_ owner: StoredObject, in view: ClusterView) -> Plan
   {
     let uid = owner.meta.uid
@@ -130,8 +130,8 @@ public struct GarbageCollector: Reconciler {
     return isBlocked ? .nothing : removeFinalizer(foregroundFinalizer, from: owner, in: view)
   }
 
-  /// Only a view that has heard of everything up to the owner's deletion can say that no dependent
-  /// is left: one that was made just before may still be on its way to the view.
+  /// Removes a finalizer once the view has reached the owner's deletion. Before that, a recently
+  /// created dependent may be missing from the view.
   private static func removeFinalizer(
     _ finalizer: String, from owner: StoredObject, in view: ClusterView
   ) -> Plan {

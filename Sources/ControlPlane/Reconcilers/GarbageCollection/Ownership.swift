@@ -3,18 +3,18 @@ import Objects
 import ReconcilerKit
 import Schemas
 
-/// An object's owners, sorted by what has become of them, and what follows for the object
+/// Classifies an object's owners, and decides whether to delete or update the object
 /// (garbagecollector.attemptToDeleteItem).
 struct Ownership {
   private let object: StoredObject
   private let view: ClusterView
-  /// Owners that hold the object: there, or of a kind that nobody here knows.
+  /// Owners that keep the object alive: they exist, or their kind is unknown.
   private var live: [OwnerReference] = []
-  /// Owners that wait for the object to go.
+  /// Owners that are waiting for the object to be deleted.
   private var waiting: [OwnerReference] = []
-  /// Owners that are gone, each with what the store must still hold in its place.
+  /// Deleted owners, each with a guard that verifies its absence in the store.
   private var dangling: [(reference: OwnerReference, proof: Guard)] = []
-  /// An owner of the same name lives in another namespace.
+  /// Whether an owner with the referenced uid exists in another namespace.
   private var hasOwnerInOtherNamespace = false
 
   init(of object: StoredObject, _ key: ObjectKey, in view: ClusterView) {
@@ -27,7 +27,7 @@ struct Ownership {
     guard !reference.name.isEmpty,
       let kind = view.types.storedKind(apiVersion: reference.apiVersion, name: reference.kind),
       kind != .event,
-      // An object outside namespaces cannot have an owner in one: Kubernetes leaves it alone.
+      // A cluster-scoped object cannot have a namespaced owner. Kubernetes does not collect it.
       !kind.isNamespaced || !key.namespace.isEmpty
     else { return live.append(reference) }
     let ownerKey = ObjectKey(
@@ -37,7 +37,7 @@ struct Ownership {
     let found = named?.meta.uid == reference.uid ? named : view.object(uid: reference.uid)
     if let found, let foundKey = found.objectKey, foundKey.kind == kind {
       if foundKey.namespace == ownerKey.namespace {
-        // One that does not block its owner stays until the owner is gone.
+        // A dependent that does not block its owner remains until the owner is deleted.
         let isAwaited =
           GarbageCollector.isDeletingInForeground(found) && reference.blocksOwnerDeletion
         if isAwaited { waiting.append(reference) } else { live.append(reference) }
@@ -51,7 +51,7 @@ struct Ownership {
 
   var plan: Plan {
     if dangling.isEmpty && waiting.isEmpty { return .nothing }
-    // As many as one transaction can prove; the others are found again.
+    // Only as many as one transaction can verify. Later plans handle the rest.
     let verified = dangling.prefix(GarbageCollector.deletedOwnersMax)
     if !live.isEmpty || verified.count < dangling.count {
       let removedUIDs = verified.map(\.reference.uid) + (live.isEmpty ? [] : waiting.map(\.uid))
@@ -60,7 +60,7 @@ struct Ownership {
     }
     let dependents = view.dependents(of: object.meta.uid)
     if !waiting.isEmpty, !dependents.isEmpty {
-      // Owners in a circle would wait for each other forever.
+      // Owners in a cycle would wait for each other forever.
       if dependents.contains(where: GarbageCollector.isDeletingInForeground) {
         return unblockOwnersPlan()
       }
@@ -92,7 +92,7 @@ struct Ownership {
     ])
   }
 
-  /// The object blocks none of its owners any more.
+  /// Clears `blockOwnerDeletion` on all of the object's owner references.
   private func unblockOwnersPlan() -> Plan {
     var updated = AnyKind.Object(object)
     var owners = updated.metadata.ownerReferences

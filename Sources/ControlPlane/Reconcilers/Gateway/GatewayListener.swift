@@ -82,12 +82,12 @@ struct GatewayListener {
     }
   }
 
-  /// The reason why the listener gets no traffic.
+  /// The reason why the listener receives no traffic.
   var problem: GatewayProblem? {
     rejection ?? conflict ?? (endpoint?.usesTLS == true && certificate == nil ? unresolved : nil)
   }
 
-  /// Applies what a node reports about the Gateway's record.
+  /// Applies a fault that a node reports for the Gateway's record.
   mutating func applyNodeFault(_ fault: IngressFault) {
     let text = fault.message
     if fault.reason == .portUnavailable, text.hasPrefix("port \(port) ") {

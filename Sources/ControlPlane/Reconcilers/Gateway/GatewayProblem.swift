@@ -22,7 +22,7 @@ struct GatewayProblem: Error {
       "no ReferenceGrant in the namespace \(key.namespace) allows the use of \(key.name)")
   }
 
-  /// Throws for the first field that is not a known one, because it might restrict access.
+  /// Throws for the first unknown field, because ignoring it might bypass an access restriction.
   static func check(_ value: JSONValue?, _ path: String, hasOnly known: [String]) throws(Self) {
     let other = value?.object?.members.first {
       !known.contains($0.name) && $0.value != [:] && $0.value != []

@@ -3,8 +3,8 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Implements Gateway API with the node records that Ingresses use. A Gateway's record has its
-/// ports and certificates, and each route has a record of its own.
+/// Implements Gateway API with the same node records as Ingresses. A Gateway's record has its ports
+/// and certificates, and each route has its own record.
 public struct GatewayReconciler: Reconciler {
   public let name = "gateway"
   public let electsLeader = true
@@ -62,7 +62,8 @@ public struct GatewayReconciler: Reconciler {
     }
     let removals = NodeRecords.steps([:], of: key, in: view)
     guard !removals.isEmpty, let former = view[key] else { return Plan(removals) }
-    // Only its records show that the Gateway was Keelson's, so its status is reset first.
+    // Only its records show that Keelson managed the Gateway, so its status is reset before they
+    // are removed.
     let waiting = ["Accepted", "Programmed"].map {
       Condition($0, "Unknown", "Pending", "Waiting for controller")
     }

@@ -5,8 +5,8 @@ import ObjectRules
 import Objects
 import ReconcilerKit
 
-/// Resolves references to the ports of Services. Many rules can name the same large Service, so
-/// each is read once.
+/// Resolves references to Service ports. Many rules can refer to the same large Service, so each is
+/// parsed once.
 struct BackendResolver {
   private let view: ClusterView
   private var services: [ObjectKey: BackendService] = [:]
@@ -52,7 +52,7 @@ private struct BackendService {
   let isExternalName: Bool
   /// The TCP ports, by number and by name.
   private(set) var ports: [IntOrString: CoreV1.ServicePort] = [:]
-  /// The first numbers of these ports, for a message.
+  /// An abbreviated list of the port numbers, for messages.
   let portList: String
 
   init(_ service: JSONObject) {

@@ -4,13 +4,13 @@ import ObjectRules
 import Objects
 import ReconcilerKit
 
-/// Says which nodes are to serve an Ingress, which of them do, and what is wrong.
+/// Determines which nodes should serve an Ingress, which of them do, and any faults.
 struct IngressPlacement {
-  /// This is nil for an Ingress that is not Keelson's to serve.
+  /// Nil for an Ingress that Keelson does not serve.
   private(set) var record: IngressRecord?
-  /// The record that each node is to have.
+  /// The desired record for each node.
   private(set) var records: [String: IngressRecord] = [:]
-  /// The addresses of the nodes that serve it now.
+  /// The addresses of the nodes that currently serve the Ingress.
   private(set) var addresses: [String] = []
   private(set) var faults: [IngressFault] = []
 
@@ -35,8 +35,8 @@ struct IngressPlacement {
     if parsed.rejectionReason == nil { addresses = nodes.addresses }
   }
 
-  /// Another controller may serve an Ingress without any class, so this speaks only where none is
-  /// in sight.
+  /// Reports a missing class, unless there is a sign of another controller, which may serve
+  /// Ingresses without a class.
   private mutating func reportMissingClass(of ingress: StoredObject, in view: ClusterView) {
     let classes = view.objects(IngressClasses.kind)
     let isServedElsewhere = !NetworkingV1.Ingress(ingress).status.loadBalancer.ingress.isEmpty

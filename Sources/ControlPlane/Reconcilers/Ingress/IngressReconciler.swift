@@ -5,13 +5,14 @@ import ObjectRules
 public import Objects
 public import ReconcilerKit
 
-/// Hands each of Keelson's Ingresses to the nodes that its class chooses, and tells what they
-/// answer in its status and its events.
+/// Sends each Ingress that Keelson serves to the nodes that its class selects, and reports their
+/// responses in its status and Events.
 ///
 ///     Ingress, Services, Secrets --> /nodes/<node>/desired/ingress/<namespace>.<name>
 ///     status, events             <-- /nodes/<node>/actual/ingress
 ///
-/// No node may read another's keys, so private keys reach only the nodes that serve them.
+/// A node cannot read the keys of other nodes, so private keys reach only the nodes that serve
+/// them.
 public struct IngressReconciler: Reconciler {
   public let name = "ingress"
   public let electsLeader = true
@@ -22,7 +23,7 @@ public struct IngressReconciler: Reconciler {
 
   public init() {}
 
-  // MARK: - What matters
+  // MARK: - Watched changes
 
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
@@ -60,7 +61,8 @@ public struct IngressReconciler: Reconciler {
     if placement.record != nil {
       return Plan(recordSteps + Self.publish(placement.addresses, in: ingress) + warnings)
     }
-    // Only its records show that the Ingress was ours, so they go after its addresses.
+    // Only its records show that Keelson served the Ingress, so they are removed after its
+    // addresses.
     let wasOwn = !recordSteps.isEmpty && Self.hasOnlyNodeAddresses(ingress, in: view)
     return Plan((wasOwn ? Self.publish([], in: ingress) : []) + recordSteps + warnings)
   }
@@ -75,7 +77,8 @@ public struct IngressReconciler: Reconciler {
     return [Step([.updateStatus(from: ingress, to: updated.json)])]
   }
 
-  /// Any other address was written by the controller that has taken the Ingress over.
+  /// Whether all addresses in the status belong to nodes. Any other address was written by a
+  /// controller that has taken over the Ingress.
   private static func hasOnlyNodeAddresses(_ ingress: StoredObject, in view: ClusterView) -> Bool {
     let own = Set(view.objects(.node).flatMap(ServingNodes.addresses))
     return NetworkingV1.Ingress(ingress).status.loadBalancer.ingress.allSatisfy {
@@ -83,7 +86,7 @@ public struct IngressReconciler: Reconciler {
     }
   }
 
-  /// Removes the records of a node that is gone, and the report of one that has no records.
+  /// Removes the records of a deleted node, and the report of a node without records.
   private static func cleanUpNode(_ node: String, in view: ClusterView) -> Plan {
     let records = NodeRecords.stored(for: node, in: view).map(\.record)
     guard records.isEmpty || view[ObjectKey(.node, name: node)] == nil else { return .nothing }

@@ -10,7 +10,7 @@ struct IngressSecret {
   private let data: StringMap
 
   private static let encodedBytesMax = 64 << 10
-  /// A node of an earlier release computes every hash at each reload. This bounds that to 2 s.
+  /// A node of an earlier release computes every hash at each reload. This limits that to 2 s.
   private static let passwordCostMax = 2048
 
   init(_ key: ObjectKey, in view: ClusterView) throws(IngressFault) {

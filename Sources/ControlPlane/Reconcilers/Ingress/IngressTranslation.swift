@@ -6,8 +6,8 @@ import ObjectRules
 import Objects
 import ReconcilerKit
 
-/// Makes the record of an Ingress from it, its Services and its Secrets. A part that is wrong
-/// becomes a fault, and leaves the other parts working.
+/// Builds the record of an Ingress from the Ingress, its Services and its Secrets. An invalid part
+/// becomes a fault, and the other parts keep working.
 struct IngressTranslation {
   private(set) var record: IngressRecord
   private(set) var faults: [IngressFault] = []
@@ -17,7 +17,7 @@ struct IngressTranslation {
   private let ingress: StoredObject
   private let view: ClusterView
   private var resolver: BackendResolver
-  /// Many certificates can name the same large Secret, so each is read once.
+  /// Many certificates can use the same large Secret, so each is parsed once.
   private var secrets: [String: IngressSecret] = [:]
   /// A lower bound on the size of the record.
   private var bytes = 0
@@ -63,8 +63,8 @@ struct IngressTranslation {
 
   private var isTooLarge: Bool { record.json.bytes.count > NodeRecords.bytesMax }
 
-  /// Makes every route fail. Without them, a shorter path of another Ingress could lead to the same
-  /// Service.
+  /// Makes every route fail. If the routes were removed, a shorter path of another Ingress could
+  /// reach the same Service.
   private mutating func blockRoutes() {
     record.policy = IngressPolicy()
     record.routes = record.routes.filter { !$0.isChallenge }.flatMap { route -> [IngressRoute] in
@@ -93,7 +93,7 @@ struct IngressTranslation {
   private mutating func read(_ entry: NetworkingV1.HTTPIngressPath, host: String) {
     let path = entry.path.isEmpty ? "/" : entry.path
     guard path.utf8.count <= Self.pathBytesMax else {
-      // Nodes treat such a pattern as invalid, and block the paths that begin like it.
+      // Nodes treat such a pattern as invalid, and block the paths that share its prefix.
       bytes += path.utf8.count
       record.routes.append(IngressRoute(host: host, .pattern(path), to: nil))
       return addFault(

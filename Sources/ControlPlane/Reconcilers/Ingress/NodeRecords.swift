@@ -7,7 +7,7 @@ import ReconcilerKit
 /// The keys `/nodes/<node>/desired/ingress/<name>`. The name is `<namespace>.<name>` for an
 /// Ingress, and `<plural>_<namespace>.<name>` for an object of Gateway API.
 enum NodeRecords {
-  /// A transaction of the store holds three times as much.
+  /// The size limit of a record: one third of a store transaction's limit.
   static let bytesMax = 512 << 10
 
   static func name(of key: ObjectKey) -> String {
@@ -33,7 +33,8 @@ enum NodeRecords {
     }
   }
 
-  /// Returns the steps that give these nodes an object's records, and remove them from all others.
+  /// Returns the steps that write an object's records to these nodes, and remove them from all
+  /// others.
   static func steps(_ records: [String: IngressRecord], of key: ObjectKey, in view: ClusterView)
     -> [Step]
   {

@@ -6,9 +6,10 @@ import Objects
 import ReconcilerKit
 import Schemas
 
-/// The nodes that an IngressClass or a GatewayClass selects for a record, and what they report.
+/// The nodes that an IngressClass or a GatewayClass selects for a record, and their reported
+/// status.
 struct ServingNodes {
-  /// The record that each node is to have.
+  /// The desired record for each node.
   private(set) var records: [String: IngressRecord] = [:]
   /// The addresses of the nodes that serve the record, possibly in an earlier version.
   private(set) var addresses: [String] = []

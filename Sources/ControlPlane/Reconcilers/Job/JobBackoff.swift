@@ -3,13 +3,14 @@ import Objects
 
 /// A Job's failures since its last success, which delay its next pod.
 ///
-/// They are kept in the leader's memory, as in Kubernetes, because failed pods may be gone. A new
-/// leader starts a pod sooner; the limit of failures is in the store and holds all the same.
+/// As in Kubernetes, they are held in the leader's memory, because failed pods may be deleted. A
+/// new leader may start a pod sooner, but the failure count is in the store, so the backoff limit
+/// still applies.
 struct JobBackoff: Sendable {
-  /// The Job's uid: another Job of the same name starts afresh.
+  /// The Job's uid, so that a new Job with the same name starts without failures.
   let jobUID: String
   private var lastSuccess = WallTime(milliseconds: .min)
-  /// The latest ones, in the order of their times.
+  /// The latest failures, sorted by time.
   private var failures: [(uid: String, time: WallTime)] = []
 
   /// The delay after one failure, after two, and so on.
@@ -17,17 +18,17 @@ struct JobBackoff: Sendable {
 
   init(jobUID: String) { self.jobUID = jobUID }
 
-  /// The time before which no pod starts; nil where nothing has failed.
+  /// The earliest time at which the next pod may start, or nil if there are no failures.
   var retryTime: WallTime? {
     failures.last.map { Self.retryTime(after: Int64(failures.count), lastAt: $0.time) }
   }
 
-  /// `failures` is one or more.
+  /// `failures` must be at least 1.
   static func retryTime(after failures: Int64, lastAt time: WallTime) -> WallTime {
     time.adding(seconds: delaySeconds[min(Int(failures), delaySeconds.count) - 1])
   }
 
-  /// Takes note of the pods that have an outcome. A pod may be shown more than once.
+  /// Records the pods that have an outcome. A pod may be passed more than once.
   mutating func observe(_ pods: [JobPod], now: WallTime) {
     let known = failures.map(\.uid)
     for pod in pods where pod.outcome != nil && !known.contains(pod.uid) {

@@ -3,7 +3,7 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// How and when a Job has finished.
+/// The result and finish time of a Job.
 struct JobCompletion {
   let result: Result
   let time: WallTime?
@@ -13,11 +13,11 @@ struct JobCompletion {
     case complete = "Complete"
     case failed = "Failed"
 
-    /// The condition that announces the result while pods are still being stopped and counted.
+    /// The condition that reports the result while pods are still being stopped and counted.
     var interimCondition: String { self == .complete ? "SuccessCriteriaMet" : "FailureTarget" }
   }
 
-  /// Fails for a Job that has not finished.
+  /// Returns nil for a Job that has not finished.
   init?(_ job: StoredObject) {
     let conditions = BatchV1.Job(job).status.conditions
     guard let result = Result.allCases.first(where: { conditions.isTrue($0.rawValue) }) else {

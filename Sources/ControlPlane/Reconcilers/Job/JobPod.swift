@@ -2,14 +2,15 @@ import Base
 import JSON
 import Objects
 
-/// A pod as its Job sees it.
+/// A pod of a Job, with its completion index and outcome.
 struct JobPod {
   let object: StoredObject
-  /// It is nil in a Job without indexes, and where the pod names none that the Job has.
+  /// The completion index. Nil for a non-indexed Job, or if the pod's index is missing or out of
+  /// range.
   let index: Int64?
-  /// It is nil as long as the pod holds one of the Job's places.
+  /// Nil while the pod counts against the Job's parallelism.
   let outcome: Outcome?
-  /// The pod has been deleted, but may still run.
+  /// Whether the pod has been deleted, but may still be running.
   let isTerminating: Bool
 
   enum Outcome: Hashable {
@@ -17,7 +18,7 @@ struct JobPod {
     case failed(PodFailurePolicy.Action)
   }
 
-  /// The failures of one index so far. Each pod hands them on to the next in two annotations.
+  /// The failures of one index so far. Each pod passes them to its replacement in two annotations.
   struct Attempts {
     var counted: Int64 = 0
     var ignored: Int64 = 0
@@ -37,7 +38,7 @@ struct JobPod {
       Self.number(Self.indexKey, of: object).flatMap { $0 < count ? $0 : nil }
     }
     let info = object.pod
-    // No node will ever report the end of a pod that was deleted before it was bound.
+    // No node will ever report the termination of a pod that was deleted before it was bound.
     isTerminating = object.meta.isBeingDeleted && info?.isTerminal == false && info?.node != ""
     if info?.phase == .succeeded {
       outcome = .succeeded
@@ -52,7 +53,7 @@ struct JobPod {
   var isActive: Bool { outcome == nil && !isTerminating }
   var hasFailed: Bool { outcome != nil && outcome != .succeeded }
 
-  /// The failures of a failed pod's index, its own included.
+  /// The failure counts for a failed pod's index, including this pod.
   var attempts: Attempts {
     let isIgnored = outcome == .failed(.ignore)
     return Attempts(
@@ -64,7 +65,7 @@ struct JobPod {
     Self.containers(of: object).reduce(0) { $0 + max(0, $1.restartCount) }
   }
 
-  /// The best that the pod tells of when it ended: not every pod that fails has run.
+  /// The best estimate of when the pod finished. Not every failed pod has run.
   var endTime: WallTime? {
     let ends = Self.containers(of: object).map { $0.state.terminated?.finishedAt }
     if !ends.contains(nil), let last = ends.compactMap(\.self).max() { return last }

@@ -2,13 +2,13 @@ import JSON
 import ObjectRules
 import Objects
 
-/// The part of a Job's status that counts each ended pod exactly once.
+/// The part of a Job's status that counts each finished pod exactly once.
 ///
-///     pod ends --> its uid is listed --> it loses its finalizer --> the uid becomes a count
+///     pod finishes --> its uid is listed --> its finalizer is removed --> the uid becomes a count
 ///
-/// Each arrow is one write, and after each the store says which comes next. A transaction could
-/// count a pod and release it at once, but only one pod at a time; the lists take hundreds in a
-/// write. A succeeded index needs no list, since a set takes it only once.
+/// Each arrow is one write, and the stored state determines the next. A transaction could count a
+/// pod and remove its finalizer atomically, but only for one pod at a time, while the lists hold
+/// hundreds per write. A succeeded index needs no list, because adding it to a set is idempotent.
 struct JobPodCounts {
   var succeeded: Counter
   var failed: Counter
@@ -24,7 +24,7 @@ struct JobPodCounts {
     var total: Int64 { counted + Int64(listed.count) }
   }
 
-  /// Reads a status, and counts the listed pods whose uids are no longer among `tracked`.
+  /// Parses a status, and counts the listed pods whose uids are no longer in `tracked`.
   init(_ status: BatchV1.JobStatus, of spec: JobSpec, tracked: Set<String>) {
     func counter(_ count: Int64, _ uids: [String]) -> Counter {
       let listed = uids.filter(tracked.contains)
@@ -46,7 +46,7 @@ struct JobPodCounts {
     completedIndexes.contains(index) || failedIndexes.contains(index)
   }
 
-  /// Enters the indexes that these pods have completed, or whose last attempt they were.
+  /// Records the indexes that these pods have completed, or have failed on the last attempt.
   mutating func recordFinishedIndexes(by pods: [JobPod]) {
     let completed = pods.filter { $0.outcome == .succeeded }.compactMap(\.index)
     completedIndexes = completedIndexes.adding(completed.filter { !isFinished($0) })
@@ -57,7 +57,8 @@ struct JobPodCounts {
     failedIndexes = failedIndexes.adding(last.compactMap(\.index).filter { !isFinished($0) })
   }
 
-  /// Pods beyond one burst are left out. They keep their finalizer, and so are listed later.
+  /// Writes the counts. Pods beyond one burst are omitted: they keep their finalizer, and are
+  /// listed later.
   func write(into status: inout BatchV1.JobStatus) {
     status.succeeded = min(succeeded.counted, Int64(Int32.max))
     status.failed = min(failed.counted, Int64(Int32.max))

@@ -4,7 +4,7 @@ import ObjectRules
 import Objects
 import ReconcilerKit
 
-/// Decides which pods come and go. Every step compares the Job.
+/// Decides which pods to create and delete. Every step compares the Job.
 extension JobProgress {
   /// The number of pods that should be active.
   private var desiredActiveCount: Int {
@@ -12,11 +12,12 @@ extension JobProgress {
     if let completions = spec.completions {
       return Int(min(spec.parallelism, max(0, completions - counts.successCount)))
     }
-    // The queue is empty: its workers finish what they have, and none is added.
+    // The work queue is empty: the running pods finish, and no new ones are created.
     return counts.successCount > 0 ? pods.count(where: \.isActive) : Int(spec.parallelism)
   }
 
-  /// Lets go of the pods that the status accounts for, and stops those of them that still run.
+  /// Removes the finalizers of the pods that the status has counted, and deletes those that are
+  /// still running.
   func finalizerRemovalSteps() -> [Step] {
     countedPods.prefix(PodControl.burst).map { pod in
       pod.isActive
@@ -25,13 +26,13 @@ extension JobProgress {
     }
   }
 
-  /// Gives the finalizer to active pods that lack it, such as adopted ones.
+  /// Adds the finalizer to active pods that lack it, such as adopted ones.
   func addFinalizerSteps() -> [Step] {
     pods.filter { $0.isActive && !JobTracking.isTracked($0.object) }.prefix(PodControl.burst)
       .map { JobTracking.step(setting: true, of: $0.object, guards: [.unchanged(job)]) }
   }
 
-  /// Deletes the pods that are too many, those first that have got least far.
+  /// Deletes excess pods, starting with those that have made the least progress.
   func excessPodDeletions() -> [Step] {
     func leastAdvanced(_ count: Int, of pods: [StoredObject]) -> [StoredObject] {
       count > 0 ? DeletionOrder(pods, related: [:], now: now).first(count) : []
@@ -55,7 +56,7 @@ extension JobProgress {
     return surplus.prefix(PodControl.burst).map(deleteStep)
   }
 
-  /// The finalizer goes in the write that deletes, so that the deletion is never seen as a failure.
+  /// The finalizer is removed in the same write, so that the deletion never counts as a failure.
   private func deleteStep(_ pod: StoredObject) -> Step {
     var options = DeleteOptions()
     options.finalizerToRemove = ObjectIndexFields.jobFinalizer
@@ -64,7 +65,7 @@ extension JobProgress {
     return step
   }
 
-  /// Makes the missing pods. `retryTime` is when the first of those is due that must still wait.
+  /// Creates the missing pods. `retryTime` is when the first pod that is still in backoff is due.
   func createSteps(
     after backoff: JobBackoff, context: inout PlanContext
   ) -> (steps: [Step], retryTime: WallTime?) {
@@ -89,7 +90,8 @@ extension JobProgress {
       .adding(unfinished.compactMap(\.index))
     var steps: [Step] = []
     var waits: [WallTime] = []
-    // An index that waits keeps its place, so that no more failed pods are kept than places exist.
+    // An index in backoff still counts against the parallelism, which limits the number of retained
+    // failed pods.
     for index in usedIndexes.firstMissing(missing, completions: indexCount)
     where steps.count < count {
       let attempts = predecessors[index]?.attempts ?? JobPod.Attempts()

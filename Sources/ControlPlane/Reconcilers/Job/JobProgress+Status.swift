@@ -4,12 +4,13 @@ import Objects
 import ReconcilerKit
 
 extension JobProgress {
-  /// Returns the write of the Job's status with its event; nil if the status is as it should be.
+  /// Returns the step that updates the Job's status and records its Event, or nil if the status is
+  /// up to date.
   func statusStep() -> Step? {
     var status = BatchV1.Job(job).status
     counts.write(into: &status)
     countPods(in: &status)
-    // A suspended Job of no completions finishes without ever having been active.
+    // A suspended Job with zero completions finishes without ever having been active.
     if let start = startTime ?? (verdict == nil ? nil : now) { status.startTime = start }
     let event =
       if let verdict { setResultConditions(verdict, in: &status) } else {
@@ -47,7 +48,7 @@ extension JobProgress {
     return PlannedEvent(regarding: job, reason: reason, message: message)
   }
 
-  /// The final condition follows the interim one when every pod has stopped and is counted.
+  /// Sets the interim condition, and the final condition once every pod has stopped and is counted.
   private func setResultConditions(_ verdict: Verdict, in status: inout BatchV1.JobStatus)
     -> PlannedEvent?
   {

@@ -4,8 +4,8 @@ import ObjectRules
 import Objects
 import ReconcilerKit
 
-/// Decides whether a Job has failed or succeeded. Where several reasons hold, the order is
-/// Kubernetes': any failure comes before any success.
+/// Decides whether a Job has failed or succeeded. If several reasons apply, failures take
+/// precedence, as in Kubernetes.
 extension JobProgress {
   struct Verdict {
     let result: JobCompletion.Result
@@ -13,7 +13,7 @@ extension JobProgress {
     let message: String
   }
 
-  /// The verdict of the stored interim condition. It is final, whatever pods do afterwards.
+  /// The verdict in the stored interim condition. It is final, regardless of later pod changes.
   var storedVerdict: Verdict? {
     JobCompletion.Result.allCases.first { conditions.isTrue($0.interimCondition) }.map { result in
       let condition = conditions[result.interimCondition]
@@ -68,7 +68,8 @@ extension JobProgress {
       message: "Reached expected number of succeeded pods")
   }
 
-  /// A rule asks for some indexes, for a number of indexes, or for a number out of some.
+  /// Whether a success rule is met. A rule requires specific indexes, a number of indexes, or a
+  /// number out of specific ones.
   private func meets(_ rule: BatchV1.SuccessPolicyRule) -> Bool {
     let completed = counts.completedIndexes
     guard let count = spec.indexCount, completed.count > 0 else { return false }

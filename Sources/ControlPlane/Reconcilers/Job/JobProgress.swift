@@ -3,26 +3,27 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Where an unfinished Job stands, by its stored status and by the pods that have ended since.
+/// The state of an unfinished Job, from its stored status and the pods that have finished since.
 struct JobProgress {
   let job: StoredObject
   let spec: JobSpec
   let now: WallTime
-  /// The namespace is not being deleted.
+  /// Whether pods can be created, because the namespace is not being deleted.
   let canCreatePods: Bool
-  /// The conditions as they are stored.
+  /// The stored conditions.
   let conditions: [Condition]
-  /// All pods that may still run or still have their finalizer.
+  /// All pods that may still be running or still have their finalizer.
   let pods: [JobPod]
   /// The pods that have their finalizer and that the stored status does not list.
   let unlisted: [JobPod]
   private(set) var counts: JobPodCounts
   private(set) var verdict: Verdict?
-  /// By index, the failed pod that is kept until its successor has taken over its `attempts`.
+  /// For each index, the failed pod that is retained until its replacement has inherited its
+  /// `attempts`.
   private(set) var predecessors: [Int64: JobPod] = [:]
-  /// The pods that the stored status accounts for, so that their finalizers may go.
+  /// The pods that the stored status has recorded, so that their finalizers can be removed.
   private(set) var countedPods: [JobPod]
-  /// Some pod can be let go only after the status is written.
+  /// Whether the status must be written before the finalizer of some pod can be removed.
   private(set) var hasNewlyListedPods = false
 
   init(_ job: StoredObject, _ spec: JobSpec, in view: ClusterView, now: WallTime) {
@@ -50,14 +51,14 @@ struct JobProgress {
     }
     verdict = storedVerdict ?? failure ?? success
     guard let verdict else { return }
-    // Pods that are cut short fail with a Job that fails, and are no failure of one that succeeds.
+    // Pods that are stopped early count as failed if the Job fails, and are ignored if it succeeds.
     for pod in remaining {
       let action = verdict.result == .failed ? spec.failurePolicy.action(for: pod.object) : .ignore
       record(pod, as: pod.outcome ?? .failed(action), after: stored)
     }
   }
 
-  /// The time since which the Job is active without a break.
+  /// The time since which the Job has been continuously active.
   var startTime: WallTime? {
     let stored = BatchV1.Job(job).status.startTime
     if spec.isSuspended || storedVerdict != nil { return stored }
@@ -70,7 +71,7 @@ struct JobProgress {
   }
 
   private func findPredecessors() -> [Int64: JobPod] {
-    // A namespace deletes its Jobs only when its pods are gone, and lets no successor in.
+    // A terminating namespace deletes its Jobs only after its pods, and rejects replacement pods.
     guard spec.backoffLimitPerIndex != nil, canCreatePods else { return [:] }
     let activeIndexes = Set(unlisted.filter { $0.outcome == nil }.compactMap(\.index))
     var found: [Int64: JobPod] = [:]

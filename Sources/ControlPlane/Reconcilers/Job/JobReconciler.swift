@@ -6,9 +6,9 @@ import Registry
 /// Runs the pods of a Job until enough have succeeded or too many have failed
 /// (kube-controller-manager's job controller).
 ///
-/// A plan writes either pods or the Job's status, since each pod's Txn compares the Job. While
-/// pods keep ending the two take turns: the status lists the ended ones, then these are let go
-/// and replaced. A key is a Job's, or that of a pod which no Job will count any more.
+/// A plan writes either pods or the Job's status, because each pod's Txn compares the Job. The two
+/// alternate: the status lists the finished pods, then those lose their finalizers and are
+/// replaced. A work key is a Job, or a pod that no Job will count.
 public struct JobReconciler: WorkloadController {
   public let name = "job"
   public let kind = Kind.job
@@ -17,7 +17,7 @@ public struct JobReconciler: WorkloadController {
 
   public init() {}
 
-  /// Deleted Jobs may leave thousands of ended pods behind, which concern no other Job.
+  /// Deleted Jobs may leave thousands of finished pods behind, which other Jobs must not adopt.
   public func mayAdopt(_ pod: StoredObject) -> Bool { pod.isActivePod }
 
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
@@ -67,7 +67,8 @@ public struct JobReconciler: WorkloadController {
       controlled: progress.pods.map(\.object), where: \.isActivePod)
     let changes = claimed.steps.isEmpty ? progress.addFinalizerSteps() : claimed.steps
     guard changes.isEmpty else { return .burst(of: changes) }
-    // No pod is stopped for a verdict, nor let go, before the store has the reason.
+    // The status must record the reason before any pod is stopped for a verdict or loses its
+    // finalizer.
     if progress.verdict != nil && progress.storedVerdict == nil
       || progress.hasNewlyListedPods && progress.countedPods.isEmpty
     {
@@ -92,7 +93,7 @@ public struct JobReconciler: WorkloadController {
       requeueAfter: wakeTimes.compactMap(\.self).min().map(context.wait(until:)))
   }
 
-  /// The registry refused a pod. The status is written all the same, so that the deadline runs.
+  /// Reports a rejected pod. The status is written anyway, so that the deadline starts.
   public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
@@ -101,12 +102,12 @@ public struct JobReconciler: WorkloadController {
     else { return .nothing }
     let warning = PodControl(of: job).failure(rejection)
     if let status = progress.statusStep() { return Plan([status, Step([], event: warning)]) }
-    // Each attempt names another pod, so the words alone would always be new.
+    // Each attempt uses a new pod name, so the message alone would always look new.
     return warning.isUnrecorded(in: view, ignoringMessage: true)
       ? Plan([Step([], event: warning)]) : .nothing
   }
 
-  /// Returns nil for a Job about which there is nothing to do.
+  /// Returns nil for a Job that is finished, invalid or managed by another controller.
   private static func progress(
     of job: StoredObject, in view: ClusterView, now: WallTime
   ) -> JobProgress? {

@@ -3,9 +3,9 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// The pods that a Job makes.
+/// Builds the pods of a Job.
 extension JobSpec {
-  /// A generated name has 63 characters at most, of which five are drawn.
+  /// A generated name has at most 63 characters, of which five are random.
   private static let prefixBytesMax = 58
 
   private static let indexVariable = CoreV1.EnvVar {
@@ -20,7 +20,7 @@ extension JobSpec {
     return JobTracking.setting(true, in: template.pod(named: name, of: job))
   }
 
-  /// Returns a pod that finds its index in its name, hostname, labels and environment.
+  /// Returns a pod that has its index in its name, hostname, labels and environment.
   func pod(
     of job: StoredObject, index: Int64, after attempts: JobPod.Attempts, random: inout PRNG
   ) -> CoreV1.Pod {

@@ -6,7 +6,7 @@ struct JobSpec {
   let selector: LabelSelector
   let template: CoreV1.PodTemplateSpec
   let parallelism: Int64
-  /// A Job without one works off a queue: the first success means that the queue is empty.
+  /// If nil, the Job processes a work queue, and the first success means that the queue is empty.
   let completions: Int64?
   /// The number of indexes; nil for a Job that is not Indexed.
   let indexCount: Int64?
@@ -17,12 +17,13 @@ struct JobSpec {
   let failedIndexesMax: Int64?
   let failurePolicy: PodFailurePolicy
   let successRules: [BatchV1.SuccessPolicyRule]
-  /// A deleted pod is replaced only when it has ended (`podReplacementPolicy: Failed`).
+  /// Whether a deleted pod is replaced only after it has terminated (`podReplacementPolicy:
+  /// Failed`).
   let awaitsTermination: Bool
-  /// Nodes restart failed containers in their pod (`restartPolicy: OnFailure`).
+  /// Whether nodes restart failed containers within their pod (`restartPolicy: OnFailure`).
   let restartsInPlace: Bool
 
-  /// Fails for a Job whose selector would not find its own pods.
+  /// Returns nil for a Job whose selector does not match its own pods.
   init?(_ job: StoredObject) {
     guard let selector = LabelSelector(ofWorkload: job) else { return nil }
     let spec = BatchV1.Job(job).spec
@@ -42,7 +43,7 @@ struct JobSpec {
     restartsInPlace = template.spec.restartPolicy == "OnFailure"
   }
 
-  /// Returns whether `spec.managedBy` hands the Job and its pods to another controller.
+  /// Returns whether `spec.managedBy` assigns the Job and its pods to another controller.
   static func isManagedElsewhere(_ job: StoredObject) -> Bool {
     guard let name = BatchV1.Job(job).spec.managedBy else { return false }
     return name != "kubernetes.io/job-controller"

@@ -2,8 +2,8 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// The finalizer that keeps a pod until its Job has counted it, and its removal from strays: pods
-/// that no Job will count any more.
+/// Manages the finalizer that retains a pod until its Job has counted it, and removes it from
+/// orphans: pods that no Job will count.
 enum JobTracking {
   static func isTracked(_ pod: StoredObject) -> Bool {
     pod.meta.finalizers.contains(ObjectIndexFields.jobFinalizer)
@@ -21,23 +21,25 @@ enum JobTracking {
     Step([.update(from: pod, to: setting(isTracked, in: CoreV1.Pod(pod)).json)], guards: guards)
   }
 
-  /// Returns whether a Job is over, so that it counts no more pods.
+  /// Returns whether a Job is finished or being deleted, so that it counts no more pods.
   static func hasStoppedCounting(_ job: StoredObject) -> Bool {
     job.meta.isBeingDeleted || JobCompletion(job) != nil
   }
 
-  /// Returns whether a pod has the finalizer although its Job is gone, over or its owner no longer.
+  /// Returns whether a pod has the finalizer although its Job is deleted, finished or no longer its
+  /// owner.
   static func isOrphan(_ pod: StoredObject, in view: ClusterView) -> Bool {
     guard isTracked(pod) else { return false }
     if let job = ControllerRefManager.controller(of: pod, .job, in: view) {
       return hasStoppedCounting(job) && !JobSpec.isManagedElsewhere(job)
     }
-    // Operators of other kinds of batch work count their pods by the same finalizer.
+    // Operators for other kinds of batch workloads use the same finalizer.
     guard let owner = pod.meta.controller else { return true }
     return Kind.stored(apiVersion: owner.apiVersion, name: owner.kind) != nil
   }
 
-  /// Lets a stray go. The store compares its Job's key, since the view may not have the Job yet.
+  /// Removes the finalizer from an orphan. The step compares the Job's key, because the view may
+  /// not have the Job yet.
   static func release(orphan pod: StoredObject, in view: ClusterView) -> Step {
     var guards: [Guard] = []
     if let owner = pod.meta.controller, owner.kind == Kind.job.name, let own = pod.objectKey {

@@ -2,8 +2,8 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Decides what a failed pod means for its Job. The first rule that matches holds
-/// (batch/v1 PodFailurePolicy).
+/// Decides how a failed pod affects its Job. The first matching rule applies (batch/v1
+/// PodFailurePolicy).
 struct PodFailurePolicy {
   let rules: [BatchV1.PodFailurePolicyRule]
 
@@ -27,7 +27,7 @@ struct PodFailurePolicy {
     return .count
   }
 
-  /// Describes the first container whose exit code the rule names. Code 0 never matches.
+  /// Describes the first container whose exit code matches the rule. Code 0 never matches.
   private static func exitCode(of pod: StoredObject, _ rule: BatchV1.PodFailurePolicyRule)
     -> String?
   {
@@ -43,7 +43,7 @@ struct PodFailurePolicy {
     return nil
   }
 
-  /// Describes the first of the pod's conditions that the rule names.
+  /// Describes the first pod condition that matches the rule.
   private static func condition(of pod: StoredObject, _ rule: BatchV1.PodFailurePolicyRule)
     -> String?
   {

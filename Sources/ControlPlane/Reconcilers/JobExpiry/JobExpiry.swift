@@ -3,10 +3,10 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Deletes a Job and its pods `ttlSecondsAfterFinished` after it has finished, whoever manages it
-/// (kube-controller-manager's ttl-after-finished controller).
+/// Deletes a Job and its pods `ttlSecondsAfterFinished` after it has finished, regardless of its
+/// manager (kube-controller-manager's ttl-after-finished controller).
 ///
-/// The deletion compares the Job, so a time to live that is raised at the last moment holds.
+/// The deletion compares the Job, so a last-moment increase of the TTL is respected.
 public struct JobExpiry: WorkloadController {
   public let name = "ttl-after-finished"
   public let kind = Kind.job

@@ -2,17 +2,17 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// The Endpoints and EndpointSlices of the Service `kubernetes`: one slice for each port that API
-/// servers have, the first of them under the Service's own name.
+/// The Endpoints and EndpointSlices of the `kubernetes` Service: one slice per API server port. The
+/// first slice has the Service's name.
 ///
-/// Servers that listen on a host's loopback are reached from that host only: they are said to be on
-/// a node whose own address it is, and left out until there is one.
+/// A server that listens on a loopback address is only reachable from its host. It is attributed to
+/// a node with that address, and omitted until there is one.
 struct APIServerEndpoints {
   private static let serviceLabel = EndpointSliceReconciler.serviceLabel
   private static let skipLabel = EndpointsMirror.skipLabel
   private static var service: ObjectKey { KubernetesServiceReconciler.key }
 
-  /// One port, and the addresses that have it.
+  /// A port, and the server addresses that use it.
   private struct Group {
     let port: Int64
     var servers: [ServerAddress]
@@ -24,7 +24,7 @@ struct APIServerEndpoints {
   }
 
   private let view: ClusterView
-  /// In the order in which the servers were named.
+  /// In the order in which the servers were configured.
   private var groups: [Group] = []
 
   init(_ endpoints: [APIServerInfo.Endpoint], in view: ClusterView) {
@@ -51,7 +51,7 @@ struct APIServerEndpoints {
     return node?.meta.name
   }
 
-  /// A slice that this type wrote, by its name.
+  /// Returns whether a slice was written by this type, based on its name.
   static func isOwn(_ slice: StoredObject) -> Bool {
     guard let key = slice.objectKey, key.namespace == service.namespace else { return false }
     if key.name == service.name { return true }
@@ -61,7 +61,7 @@ struct APIServerEndpoints {
     return isNumbered && slice.meta.labels[serviceLabel] == service.name
   }
 
-  /// What is to be written; nothing where nobody knows of any server.
+  /// The writes that update the objects. Empty if no server is known.
   var steps: [Step] {
     guard !groups.isEmpty else { return [] }
     let namespace = Self.service.namespace
@@ -80,7 +80,7 @@ struct APIServerEndpoints {
     return steps.compactMap { $0 } + leftovers.map { Step([.delete($0, DeleteOptions())]) }
   }
 
-  /// Nil for an object that says it already.
+  /// Returns nil if the object is up to date.
   private func step(
     _ key: ObjectKey, _ label: (name: String, value: String),
     _ content: KeyValuePairs<String, JSONValue>
@@ -109,7 +109,8 @@ struct APIServerEndpoints {
       })
   }
 
-  /// The family is the first server's: API servers of one port are alike.
+  /// The address family is that of the first server, since servers on one port are configured
+  /// alike.
   private static func slice(_ group: Group) -> KeyValuePairs<String, JSONValue> {
     let isIPv6 = group.servers.first?.address.contains(":") == true
     let endpoints = group.servers.filter { $0.address.contains(":") == isIPv6 }.map {

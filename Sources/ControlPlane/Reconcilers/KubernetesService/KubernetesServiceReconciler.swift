@@ -3,9 +3,9 @@ public import Objects
 public import ReconcilerKit
 public import Registry
 
-/// Keeps the Service `kubernetes` in `default`, by whose address pods reach the API server, and
-/// says where the API servers are (kube-apiserver controlplane/controller/kubernetesservice). The
-/// Service is made again when somebody deletes it; what others change of it is left as it is.
+/// Maintains the `kubernetes` Service in `default`, through which pods reach the API server, and
+/// its endpoints (kube-apiserver controlplane/controller/kubernetesservice). The Service is
+/// recreated if it is deleted, but changes to it are not reverted.
 public struct KubernetesServiceReconciler: Reconciler {
   public let name = "kubernetes-service"
   public let electsLeader = true
@@ -15,13 +15,13 @@ public struct KubernetesServiceReconciler: Reconciler {
   ]
 
   static let key = ObjectKey(.service, namespace: "default", name: "kubernetes")
-  /// The API server's port on its hosts, where nobody has said it.
+  /// The default port of the API server on its hosts.
   static let hostPort: Int64 = 6443
   private let address: String
   private let endpoints: [APIServerInfo.Endpoint]
 
-  /// `ranges` must be those that the writers of Services have: the address is the first.
-  /// `endpoints`: the API servers; without any, nothing is said of where they are.
+  /// `ranges` must match those used to allocate Service addresses: this Service gets the first
+  /// address. `endpoints` lists the API servers. If it is empty, no endpoints are written.
   public init(
     ranges: ServiceRanges = ServiceRanges(), endpoints: [APIServerInfo.Endpoint] = []
   ) {

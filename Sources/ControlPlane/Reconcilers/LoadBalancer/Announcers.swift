@@ -3,8 +3,8 @@ import NetworkModel
 import Objects
 import ReconcilerKit
 
-/// Keeps the record of one address: it names nodes that can announce the address, and it goes when
-/// its Service no longer shows the address.
+/// Maintains the record of one load balancer address: it selects the nodes that announce the
+/// address, and deletes the record when the Service no longer has the address.
 enum Announcers {
   static func plan(_ name: String, in view: ClusterView) -> Plan {
     guard let stored = view[.balancer(name)] else { return .nothing }

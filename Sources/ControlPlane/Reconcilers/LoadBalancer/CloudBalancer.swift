@@ -3,23 +3,23 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Keeps the balancer that a cloud has for one Service.
+/// Manages the cloud load balancer of one Service.
 ///
-///     finalizer --> ledger: under way --> provider runs --> ledger: outcome --> Service's status
+///     finalizer --> record: in flight --> provider runs --> record: outcome --> Service's status
 ///                        ^                                      |
-///                        +------- a change, or a failure -------+--> deleted: ledger, finalizer go
+///                        +------- a change, or a failure -------+--> deleted: remove record, finalizer
 ///
-/// Three things leave exactly one balancer or none, wherever a leader is killed. The balancer is
-/// named by the Service's uid, so a call can be repeated. Every call is written down before it is
-/// made, so none is forgotten. And a leader that finds another's call under way waits until its
-/// time is over, so that a late `ensure` cannot undo a `delete`.
+/// Three rules leave exactly one load balancer or none, whenever a leader is killed. The load
+/// balancer is named after the Service's uid, so calls are idempotent. Every call is recorded
+/// before it is made. A leader that finds another leader's call in flight waits for its timeout, so
+/// that a late `ensure` cannot undo a `delete`.
 struct CloudBalancer {
   private let name: String
   private let key: StoreKey
   private let settings: BalancerSettings
   private let view: ClusterView
   private let object: StoredObject?
-  /// The Service, provided that it wants a balancer of the cloud.
+  /// The Service, if it needs a cloud load balancer.
   private let service: LoadBalancerService?
   private let record: CloudBalancerRecord
 
@@ -27,7 +27,7 @@ struct CloudBalancer {
   private static let retries = Backoff(first: .seconds(1), longest: .seconds(300))
 
   private enum SavedState {
-    /// This leader has written the call down.
+    /// This leader has recorded the call in the store.
     case calling(ProviderCall)
     case pausing(until: WallTime)
   }
@@ -64,7 +64,7 @@ struct CloudBalancer {
     if let object, service != nil, !object.meta.finalizers.contains(Self.finalizer) {
       return addFinalizer(object)
     }
-    // A Service must not be taken for gone only because the view lacks it yet.
+    // A Service must not be treated as deleted just because the view does not have it yet.
     if let written = view[key]?.modRevision, view.syncedRevision < written {
       return .waiting(for: written)
     }
@@ -84,7 +84,7 @@ struct CloudBalancer {
     return Plan([Step([.put(key, started.json, from: view[key])], guards: guards)])
   }
 
-  /// Returns the time that has still to pass before a call; nil if it may be made now.
+  /// Returns the remaining delay before a call, or nil if it may be made now.
   private func pause(before call: ProviderCall, _ context: inout PlanContext) -> Duration? {
     guard record.isInFlight || record.input == call.input else { return nil }
     if case .pausing(let deadline)? = context.savedState as? SavedState {
@@ -113,7 +113,7 @@ struct CloudBalancer {
       finished.failures += 1
     }
     var step = Step([.put(key, finished.json, from: view[key])])
-    // A Service of another type has no condition that could tell of it.
+    // A Service of another type has no condition to report the failure in.
     if let object, service ?? terminatingService == nil, let failure = finished.failure {
       step.event = PlannedEvent(
         regarding: object, type: .warning, reason: "DeleteLoadBalancerFailed", message: failure)
@@ -121,7 +121,7 @@ struct CloudBalancer {
     return Plan([step])
   }
 
-  /// The Service, provided that it is deleted and waits for its balancer to go.
+  /// The Service, if it is being deleted and waits for the deletion of its load balancer.
   private var terminatingService: LoadBalancerService? {
     guard let service = LoadBalancerService(object), service.object.meta.isBeingDeleted else {
       return nil
@@ -139,7 +139,7 @@ struct CloudBalancer {
       : .balancerReady("EnsuredLoadBalancer", "the cloud load balancer \(name) exists")
   }
 
-  // MARK: - The finalizer
+  // MARK: - Finalizer
 
   private func addFinalizer(_ object: StoredObject) -> Plan {
     var updated = AnyKind.Object(object)

@@ -1,20 +1,20 @@
 import JSON
 
-/// The value of `/allocations/balancer/<uid>`, which stands for as long as a cloud may have a
+/// The value of `/allocations/balancer/<uid>`, which exists as long as the cloud may have a load
 /// balancer for that Service. It outlives a Service whose finalizer was removed by force.
 struct CloudBalancerRecord {
-  /// The number of calls that were begun. It makes even a repeated call a write, which only a
-  /// leader can make.
+  /// The number of calls started. It makes even a repeated call require a write, which only the
+  /// leader can commit.
   var calls: Int64
   /// The input of the last call.
   var input: JSONValue
-  /// The last call has begun, and nobody has written down its end.
+  /// Whether the last call has started and its outcome is not recorded yet.
   var isInFlight: Bool
-  /// The reason why the last call that ended has failed.
+  /// The error of the last completed call, if it failed.
   var failure: String?
-  /// The number of calls in a row that have failed.
+  /// The number of consecutive failed calls.
   var failures: Int
-  /// The answer to the last call that succeeded.
+  /// The result of the last successful call.
   var ingress: [JSONValue]
 
   init(_ json: JSONObject) {

@@ -4,11 +4,12 @@ import NetworkModel
 public import Objects
 public import ReconcilerKit
 
-/// Gives Services of type LoadBalancer their way in. Each kind of key has a planner of its own:
+/// Assigns external addresses to Services of type LoadBalancer. Each kind of key has its own
+/// planner:
 ///
-///     a Service                        PoolAssignment   takes addresses of the pool
+///     a Service                        PoolAssignment   assigns addresses from the pool
 ///                                      NodeAssignment   or those of the nodes
-///     /network/balancers/<address>     Announcers       chooses nodes, and frees the address
+///     /network/balancers/<address>     Announcers       selects nodes, and releases the address
 ///     /allocations/balancer/<uid>      CloudBalancer    runs the provider
 public struct LoadBalancerReconciler: Reconciler {
   public let name = "load-balancer"
@@ -40,7 +41,7 @@ public struct LoadBalancerReconciler: Reconciler {
     }
   }
 
-  /// Takes the condition off a Service that has another type now.
+  /// Removes the condition from a Service that is no longer of type LoadBalancer.
   private static func removeCondition(_ service: StoredObject?) -> Plan {
     guard let service else { return .nothing }
     var updated = CoreV1.Service(service)
@@ -51,7 +52,7 @@ public struct LoadBalancerReconciler: Reconciler {
     return Plan([Step([.updateStatus(from: service, to: updated.json)])])
   }
 
-  // MARK: - What a change concerns
+  // MARK: - Watched changes
 
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
@@ -121,7 +122,8 @@ public struct LoadBalancerReconciler: Reconciler {
     return after.held.filter { before.held[$0] != $1 }.keys.sorted().map { .balancer("\($0)") }
   }
 
-  /// An address that comes free also concerns every Service that waits for one.
+  /// Returns the Services that a record affects. A released address affects every Service that may
+  /// be waiting for one.
   private static func services(
     affectedBy record: StoredObject, isDeleted: Bool, _ view: ClusterView
   ) -> [StoreKey] {

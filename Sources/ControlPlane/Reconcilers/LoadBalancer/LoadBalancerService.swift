@@ -4,7 +4,7 @@ import NetworkModel
 import Objects
 import ReconcilerKit
 
-/// The values of `loadBalancerClass` that are Keelson's.
+/// The values of `loadBalancerClass` that Keelson implements.
 enum BalancerClass: String {
   case local = "keelson.dev/local"
   case cloud = "keelson.dev/cloud"
@@ -15,7 +15,7 @@ struct LoadBalancerService {
   let object: StoredObject
   let spec: CoreV1.ServiceSpec
 
-  /// This condition of a Service says who serves its address, or why it has none.
+  /// The Service condition that reports what serves its address, or why it has none.
   static let conditionType = "LoadBalancerReady"
 
   /// Returns nil for any other object.
@@ -29,7 +29,7 @@ struct LoadBalancerService {
   var ingress: [CoreV1.LoadBalancerIngress] { CoreV1.Service(object).status.loadBalancer.ingress }
   var addresses: [IPAddress] { ingress.compactMap { IPAddress($0.ip) } }
   var conditions: [Condition] { CoreV1.Service(object).status.conditions }
-  /// Whether the Service has the addresses of the nodes now.
+  /// Whether the Service currently uses the nodes' addresses.
   var usesNodes: Bool { conditions[Self.conditionType]?.reason == NodeAssignment.reason }
 
   func hasPoolAddress(in view: ClusterView) -> Bool {
@@ -42,8 +42,8 @@ struct LoadBalancerService {
     (spec.ipFamilies.isEmpty ? ["IPv4"] : spec.ipFamilies).compactMap(IPFamily.init(rawValue:))
   }
 
-  /// Returns nil for a Service that is left to other controllers. One that names no class stays
-  /// with the balancer that it has, so that no change of flags changes its address.
+  /// Returns nil for a Service that is left to other controllers. A Service without a class keeps
+  /// its current load balancer, so that changing flags does not change its address.
   func balancerClass(_ settings: BalancerSettings, in view: ClusterView) -> BalancerClass? {
     if let named = spec.loadBalancerClass { return BalancerClass(rawValue: named) }
     if object.meta.finalizers.contains(CloudBalancer.finalizer) { return .cloud }
@@ -52,7 +52,8 @@ struct LoadBalancerService {
     return settings.pool.isEmpty && !settings.usesNodes && !usesNodes ? nil : .local
   }
 
-  /// Plans the status, together with `intents`. A change of the condition is told by an Event.
+  /// Plans the status update, together with `intents`. A change of the condition also records an
+  /// Event.
   func planStatus(
     _ ingress: [CoreV1.LoadBalancerIngress], _ state: Condition, with intents: [Intent] = [],
     at now: WallTime
@@ -97,7 +98,7 @@ extension ObjectKey {
   }
 }
 
-/// A node to which load balancers may lead.
+/// A node that load balancers may send traffic to.
 struct BalancerNode: Equatable {
   let name: String
   let addresses: [IPAddress]

@@ -4,7 +4,7 @@ import NetworkModel
 import Objects
 import ReconcilerKit
 
-/// Gives a Service the addresses of the nodes. The Service proxies then forward its ports there.
+/// Assigns the nodes' addresses to a Service. The Service proxies then forward its ports on them.
 struct NodeAssignment {
   let service: LoadBalancerService
   let view: ClusterView
@@ -46,7 +46,8 @@ struct NodeAssignment {
     service.spec.ports.map { "\($0.port)/\($0.protocol.isEmpty ? "TCP" : $0.protocol)" }
   }
 
-  /// The users of ports. Of two Services, the older one keeps a port, as in the proxies.
+  /// The user of each port. If two Services conflict, the older one keeps the port, as in the
+  /// proxies.
   private var usedPorts: [String: String] {
     var used: [String: String] = [:]
     for other in view.members(of: .loadBalancers).compactMap(LoadBalancerService.init)

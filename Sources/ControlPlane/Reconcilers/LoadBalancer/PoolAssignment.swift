@@ -4,10 +4,10 @@ import NetworkModel
 import Objects
 import ReconcilerKit
 
-/// Gives a Service one address of the pool for each of its families.
+/// Assigns a Service one address from the pool for each of its IP families.
 ///
-/// An address is taken by making its record, in the transaction that writes it into the Service's
-/// status. So no two Services get the same one, and no crash loses one.
+/// An address is allocated by creating its record, in the transaction that writes it to the
+/// Service's status. Two Services therefore never share an address, and a crash never leaks one.
 struct PoolAssignment {
   let service: LoadBalancerService
   let pool: AddressPool
@@ -27,7 +27,7 @@ struct PoolAssignment {
         addresses.append(try address(of: family))
       } catch {
         failures.append(error)
-        // A mistake in `loadBalancerIP` must not cost a Service the address that it has.
+        // An invalid `loadBalancerIP` must not make a Service lose its current address.
         if let current = currentAddress(family) { addresses.append(current) }
       }
     }
@@ -42,7 +42,7 @@ struct PoolAssignment {
       ingress, failures.first?.state ?? state(of: records), with: claims, at: now)
   }
 
-  /// A Service that only prefers two families is content with those that the pool has.
+  /// The families to allocate. A PreferDualStack Service gets only those that the pool has.
   private var families: [IPFamily] {
     let offered = service.families.filter { pool.has($0) || currentAddress($0) != nil }
     return service.spec.ipFamilyPolicy == "PreferDualStack" && !offered.isEmpty
@@ -64,7 +64,7 @@ struct PoolAssignment {
         "AddressUnavailable", "its loadBalancerIP \(requestedAddress) \(unavailableReason)")
     }
     if let current = currentAddress(family) { return current }
-    // Another controller may have given it, or its record was removed by hand.
+    // The address may have been assigned by another controller, or its record was removed manually.
     if let existing = service.addresses.first(of: family), unavailableReason(to: existing) == nil {
       return existing
     }
@@ -94,7 +94,7 @@ struct PoolAssignment {
 
   private func unavailableReason(to address: IPAddress) -> String? {
     guard pool.contains(address) else { return "is not in the load balancer pool" }
-    // Even a record in this Service's name is not taken up again, since it is about to be removed.
+    // Even a record for this Service is not reused, because it is about to be removed.
     if let record = view.balancer(at: address) {
       return "is in use by the Service \(record.service)"
     }
@@ -102,8 +102,8 @@ struct PoolAssignment {
     return node.map { "is the address of node/\($0.meta.name)" }
   }
 
-  /// Each term costs a revision, so one that starts at a recent revision outranks a node
-  /// that still goes by an earlier record of the address.
+  /// Creates a record whose term is a recent revision. Each term needs a write, so it is higher
+  /// than the term of any earlier record that a node may still use.
   private func newRecord(_ address: IPAddress) -> BalancerRecord {
     let revision = view.objects(in: .network).map(\.modRevision).reduce(
       service.object.modRevision, max)

@@ -4,9 +4,9 @@ import NetworkModel
 import Objects
 import ReconcilerKit
 
-/// One request to a cloud's provider. The manual's page `cloud-balancers` has the contract.
+/// One request to a cloud provider program. The contract is on the manual page `cloud-balancers`.
 enum ProviderCall: Equatable, Sendable {
-  /// The balancer is to be as this request says, whether it exists or not.
+  /// Creates or updates the load balancer to match this request.
   case ensure(request: JSONValue)
   case delete
 
@@ -14,7 +14,7 @@ enum ProviderCall: Equatable, Sendable {
     let reason: String
   }
 
-  /// A change of any other field of the spec is nothing to a balancer, and causes no call.
+  /// The spec fields that affect a load balancer. Changes to other fields cause no call.
   private static let fields = [
     "ports", "ipFamilies", "loadBalancerIP", "loadBalancerSourceRanges", "sessionAffinity",
     "externalTrafficPolicy", "healthCheckNodePort",
@@ -42,7 +42,7 @@ enum ProviderCall: Equatable, Sendable {
 
   var input: JSONValue { if case .ensure(let request) = self { request } else { [:] } }
 
-  /// Reads the provider's answer, and returns the entries for `status.loadBalancer.ingress`.
+  /// Parses the provider's output, and returns the entries for `status.loadBalancer.ingress`.
   func ingress(after outcome: ExternalCall.Outcome) throws(Failure) -> [JSONValue] {
     switch outcome {
     case .failed(let reason): throw Failure(reason: reason)

@@ -4,9 +4,10 @@ import NetworkModel
 import Objects
 import ReconcilerKit
 
-/// The ports of the nodes' addresses that a Service must not take, because the cluster needs them.
+/// The ports on the nodes' addresses that a Service must not use, because the cluster needs them.
 public enum ReservedPorts {
-  /// Each control plane host lists the TCP ports of its processes in a ConfigMap with such a name.
+  /// Each control plane host lists the TCP ports of its processes in a ConfigMap with this name
+  /// prefix.
   public static let namePrefix = "host-ports."
   public static let namespace = "kube-system"
 

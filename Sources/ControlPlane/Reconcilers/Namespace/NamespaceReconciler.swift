@@ -3,37 +3,36 @@ public import Objects
 public import ReconcilerKit
 import Schemas
 
-/// Makes the namespaces that every cluster has, and empties those being deleted
+/// Creates the system namespaces, and deletes the contents of terminating namespaces
 /// (kube-controller-manager's namespace controller).
 ///
-///     marked --> pods deleted --> the rest deleted --> finalizer off: gone
+///     terminating --> pods deleted --> other objects deleted --> finalizer removed
 ///
-/// Nothing slips in: what is created in a namespace compares its key, so that from its mark on
-/// every such transaction is refused; and it only counts as empty in a view that has reached the
-/// mark.
+/// No object is missed: every create compares its namespace's key, so it fails once the namespace
+/// is terminating. A namespace only counts as empty in a view that has reached that revision.
 public struct NamespaceReconciler: Reconciler {
   public let name = "namespace"
   public let electsLeader = true
   public let collections: [Collection]
 
-  /// Objects deleted in one plan.
+  /// The maximum number of objects that one plan deletes.
   static let deletionsPerPlanMax = 500
-  /// Those that kube-apiserver makes.
+  /// The namespaces that kube-apiserver creates.
   private static let systemNamespaces = [
     "default", "kube-node-lease", "kube-public", "kube-system",
   ]
-  /// The finalizer in `spec.finalizers` that is ours to take off.
+  /// The entry in `spec.finalizers` that this reconciler removes.
   private static let finalizer = "kubernetes"
-  /// What namespaces hold, in the order of the keys.
+  /// The built-in namespaced kinds, in key order.
   private let namespacedKinds: [Kind]
 
-  /// Namespaces are emptied of objects of these kinds.
+  /// Objects of `kinds` are deleted from terminating namespaces.
   public init(kinds: [Kind] = Kind.all) {
     collections = .of(kinds)
     namespacedKinds = kinds.filter(\.isNamespaced)
   }
 
-  // MARK: - What matters
+  // MARK: - Watched changes
 
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
@@ -107,8 +106,8 @@ public struct NamespaceReconciler: Reconciler {
     return Plan([Step([.updateStatus(from: namespace, to: updated.json)])])
   }
 
-  /// Pods first, and the rest once they are gone, so that nothing that a pod relies on goes before
-  /// it (Kubernetes' OrderedNamespaceDeletion).
+  /// Deletes pods first, and other objects after them, so that nothing that a pod depends on is
+  /// deleted before it (Kubernetes' OrderedNamespaceDeletion).
   private func deletions(_ name: String, in view: ClusterView) -> [Step] {
     let pods = view.objects(.pod, in: name)
     // The finalizers and grace period of an unreadable object are unknown, so its key is removed.
@@ -127,8 +126,8 @@ public struct NamespaceReconciler: Reconciler {
     return steps
   }
 
-  /// Takes our finalizer off; the registry removes the namespace with its last one. Nil when others
-  /// hold it still.
+  /// Removes this reconciler's finalizer. The registry deletes the namespace with its last
+  /// finalizer. Returns nil if only other finalizers remain.
   private static func finalizeStep(_ namespace: StoredObject) -> Step? {
     var updated = CoreV1.Namespace(namespace)
     let finalizers = updated.spec.finalizers

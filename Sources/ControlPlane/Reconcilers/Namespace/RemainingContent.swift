@@ -2,12 +2,12 @@ import Base
 import Objects
 import ReconcilerKit
 
-/// What is left in a namespace being deleted, and how its conditions say so
+/// The objects that remain in a terminating namespace, and the conditions that report them
 /// (pkg/controller/namespace/deletion).
 struct RemainingContent {
-  /// By kind: how many, in the order of the kinds.
+  /// The number of objects of each kind.
   private var counts: [(kind: Kind, count: Int)] = []
-  /// By finalizer: how many objects it holds.
+  /// The number of objects that have each finalizer.
   private var finalizerCounts: [String: Int] = [:]
 
   init(_ contents: [(Kind, ArraySlice<StoredObject>)]) {

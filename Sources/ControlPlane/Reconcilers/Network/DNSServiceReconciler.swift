@@ -3,10 +3,11 @@ public import Objects
 public import ReconcilerKit
 public import Registry
 
-/// Keeps the Service `kube-dns` in `kube-system`, by which tools find the cluster's name server.
+/// Maintains the `kube-dns` Service in `kube-system`, through which tools find the cluster DNS
+/// server.
 ///
-/// It has no endpoints, because every node answers at its address itself. If a Service has that
-/// name or that address already, nothing is made until it is gone.
+/// It has no endpoints, because every node serves its address locally. It is not created while
+/// another Service has its name or address.
 public struct DNSServiceReconciler: Reconciler {
   public let name = "kube-dns-service"
   public let electsLeader = true
@@ -17,7 +18,7 @@ public struct DNSServiceReconciler: Reconciler {
   private let address: String
   private let isEnabled: Bool
 
-  /// Unless `isEnabled` says that the nodes run name servers, the reconciler makes nothing.
+  /// `isEnabled` is whether the nodes run DNS servers. If false, the reconciler creates nothing.
   public init(isEnabled: Bool, ranges: ServiceRanges = ServiceRanges()) {
     self.isEnabled = isEnabled
     address = ranges.nameServerAddress

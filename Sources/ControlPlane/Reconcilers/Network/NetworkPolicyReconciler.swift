@@ -4,12 +4,12 @@ import NetworkModel
 public import Objects
 public import ReconcilerKit
 
-/// Keeps what nodes need to enforce network policies under `/network/policy/`: each policy, and the
-/// labels of each pod and namespace. A cluster without policies has none of these, and pays
-/// nothing.
+/// Publishes the data that nodes need to enforce NetworkPolicies under `/network/policy/`: each
+/// policy, and the labels of each pod and namespace. A cluster without policies has no such
+/// records.
 ///
 /// Each pod, namespace and policy has a work key. The key `everything` publishes the first policy
-/// after the records of all pods, and removes those after the last policy.
+/// after the records of all pods, and removes those records after the last policy is deleted.
 public struct NetworkPolicyReconciler: Reconciler {
   public let name = "network-policy"
   public let electsLeader = true
@@ -59,11 +59,11 @@ public struct NetworkPolicyReconciler: Reconciler {
           + Self.steps(for: records.filter { !$0.isPolicy }, in: view)
       )
     }
-    // Peers may lack a record even beside a published policy, if they were created while the only
-    // policy was deleted and created again.
+    // Peers may lack a record even if a policy is published, if they were created while the only
+    // policy was deleted and recreated.
     let peers = (view.objects(.namespace) + view.objects(.pod)).compactMap(Self.key)
     let missing = Self.steps(for: peers.filter { view[.policy($0)] == nil }, in: view)
-    // A node that knew the first policy without its peers would refuse what it allows.
+    // A node that received the first policy before its peers would block allowed traffic.
     let policies = (Self.hasPublishedPolicy(in: view) ? [] : [first]) + stale
     return Plan(missing + Self.steps(for: policies, in: view))
   }
@@ -87,7 +87,7 @@ public struct NetworkPolicyReconciler: Reconciler {
       || !view.unreadableObjects(.networkPolicy).isEmpty
   }
 
-  /// Returns the steps that put these records right, in their order.
+  /// Returns the steps that update these records, in order.
   private static func steps(for keys: [PolicyKey], in view: ClusterView) -> [Step] {
     let arePolicies = keys.contains(where: \.isPolicy)
     let enforcementWarning = arePolicies ? Self.enforcementWarning(in: view) : nil
@@ -98,7 +98,7 @@ public struct NetworkPolicyReconciler: Reconciler {
       if key.isPolicy, let enforcementWarning { value["warning"] = .string(enforcementWarning) }
       return existing?.json == value ? nil : .put(.policy(key), value, from: existing)
     }
-    // A policy may be large, and may need an event, so each has a step of its own.
+    // A policy may be large and may need an Event, so each has its own step.
     if arePolicies { return intents.map { Step([$0], event: warning($0, in: view)) } }
     return stride(from: 0, to: intents.count, by: intentsMax).map {
       Step(Array(intents[$0...].prefix(intentsMax)))
@@ -126,7 +126,7 @@ public struct NetworkPolicyReconciler: Reconciler {
     return value
   }
 
-  // MARK: - Nodes that do not enforce
+  // MARK: - Nodes without enforcement
 
   private static func mayChangeEnforcement(from old: StoredObject?, to new: StoredObject?) -> Bool {
     if case .actualNode = (new ?? old)?.key {
@@ -135,7 +135,7 @@ public struct NetworkPolicyReconciler: Reconciler {
     return (new ?? old)?.objectKey?.kind == .node && (old == nil || new == nil)
   }
 
-  /// Says which of Keelson's own nodes enforce no policies; nil if all do.
+  /// Returns a warning that lists the Keelson nodes that do not enforce policies, or nil if all do.
   private static func enforcementWarning(in view: ClusterView) -> String? {
     func node(of report: StoredObject) -> String? {
       guard case .actualNode(let name) = report.key else { return nil }
@@ -152,7 +152,7 @@ public struct NetworkPolicyReconciler: Reconciler {
       + "or the node agent is an older version"
   }
 
-  /// The record keeps the warning, so that its event is told once.
+  /// The warning is stored in the record, so that its Event is recorded only once.
   private static func warning(_ intent: Intent, in view: ClusterView) -> PlannedEvent? {
     guard case .put(.policy(.policy(let namespace, let name)), let value, let old) = intent,
       let text = value["warning"]?.string, text != old?.json["warning"]?.string,

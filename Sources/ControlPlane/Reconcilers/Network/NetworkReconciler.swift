@@ -4,16 +4,16 @@ import NetworkModel
 public import Objects
 public import ReconcilerKit
 
-/// Keeps one record under `/network/` for each Service, EndpointSlice and Node.
+/// Maintains one record under `/network/` for each Service, EndpointSlice and Node.
 ///
-/// Nodes may not read these objects, and need little of them. A record holds that little, so a
-/// change of anything else writes nothing and wakes no proxy.
+/// Nodes may not read these objects, and need only a few of their fields. A record has just those
+/// fields, so other changes cause no write and wake no proxy.
 public struct NetworkReconciler: Reconciler {
   public let name = "network"
   public let electsLeader = true
   public let collections: [Collection]
 
-  /// `kinds`: those that the cluster can have objects of.
+  /// `kinds` lists the kinds that can exist in the cluster.
   public init(kinds: [Kind] = Kind.all) {
     collections =
       .of([.service, .endpointSlice, .node] + kinds.filter { $0 == .serviceCIDR }) + [.network]
@@ -29,7 +29,7 @@ public struct NetworkReconciler: Reconciler {
     let before = old.flatMap(Self.record)
     let after = new.flatMap(Self.record)
     guard before != after else { return [] }
-    // The two keys differ if a slice was given to another Service.
+    // The two keys differ if a slice was moved to another Service.
     return [after, before].compactMap { $0.map { .key(.record($0.key)) } }
   }
 

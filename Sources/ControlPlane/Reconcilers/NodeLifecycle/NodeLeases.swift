@@ -2,11 +2,11 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Keeps a Lease in `kube-node-lease` forevery node that one of Keelson's agents speaks for, where
-/// `kubectl describe node` and monitoring look for it.
+/// Maintains a Lease in `kube-node-lease` for every node that runs a Keelson agent, because
+/// `kubectl describe node` and monitoring expect one.
 ///
-/// It is written once, and says no time: the node's heartbeat is renewed without a write, and API
-/// servers fill in `renewTime` as they answer. Leases that a kubelet renews are left alone.
+/// The Lease is written once, without a time: the node's heartbeat is renewed without a write, and
+/// API servers fill in `renewTime` in responses. Leases that a kubelet renews are not modified.
 public struct NodeLeases: Reconciler {
   public let name = "node-lease"
   public let electsLeader = true
@@ -14,7 +14,7 @@ public struct NodeLeases: Reconciler {
     .objects(.lease), .objects(.namespace), .objects(.node), .nodes,
   ]
 
-  /// As long as an agent's heartbeat outlives its last renewal.
+  /// The TTL of an agent's heartbeat.
   static let leaseSeconds: Int64 = 10
 
   public init() {}
@@ -52,7 +52,7 @@ public struct NodeLeases: Reconciler {
     guard let lease = view[NodeLiveness.lease(of: key.name)] else {
       return Plan([Step([.create(.lease, Self.lease(of: node))], guards: guards)])
     }
-    // A client that writes back what it has read also stores the time that was shown to it.
+    // A client that writes back the object that it read also stores the filled-in time.
     var updated = CoordinationV1.Lease(lease)
     guard updated.spec.renewTime != nil, !lease.meta.isBeingDeleted else { return .nothing }
     updated.spec.renewTime = nil

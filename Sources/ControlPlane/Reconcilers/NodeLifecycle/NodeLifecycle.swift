@@ -3,15 +3,15 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Keeps Node objects as their agents report them, says which nodes are silent, and moves pods away
-/// from those that stay so.
+/// Syncs Node objects with their agents' reports, detects unresponsive nodes, and evicts pods from
+/// nodes that stay unresponsive.
 ///
-///     heartbeat gone --> Ready Unknown --> taint unreachable --> pods' toleration over --> evicted
-///                             |                (not while most nodes are silent)
+///     heartbeat lost --> Ready Unknown --> unreachable taint --> toleration expires --> pod evicted
+///                             |                (not while most nodes are unresponsive)
 ///                             +--> pods not ready, after `ReadinessGrace`
 ///
-/// A node is silent while its heartbeat key is gone. One that never reported is no node, unless
-/// somebody else registered it: a kubelet, which is judged by its Lease (`NodeLiveness`).
+/// A node is unresponsive while its heartbeat key is missing. A Node without an agent report was
+/// registered by a kubelet, and its Lease is checked instead (`NodeLiveness`).
 public struct NodeLifecycle: Reconciler {
   public let name = "node-lifecycle"
   public let electsLeader = true
@@ -22,7 +22,7 @@ public struct NodeLifecycle: Reconciler {
 
   public init() {}
 
-  // MARK: - What matters
+  // MARK: - Watched changes
 
   public func affectedKeys(
     old: StoredObject?, new: StoredObject?, in view: ClusterView
@@ -35,18 +35,18 @@ public struct NodeLifecycle: Reconciler {
       return Self.unhealthyNodeKeys(of: new, in: view)
     case .object(let object)
     where object.kind == .lease && object.namespace == ClusterView.nodeLeaseNamespace:
-      // A node that is heard already is looked at when it has been silent for long.
+      // A responsive node is only checked again when its grace period ends.
       guard let node = view[Self.key(of: object.name)] else { return [] }
       let mayChangeState =
         old == nil || new == nil || NodeLiveness.isKnownUnresponsive(node, in: view)
       return mayChangeState ? [.key(node.key)] : []
     case .heartbeat(let node), .actualNode(let node):
       let own = WorkKey.object(Self.key(of: node))
-      // Only coming and going counts; a report that changes does so often.
+      // Only the creation or deletion of a key affects other nodes. Reports change often.
       guard old == nil || new == nil else { return [own] }
       return [own] + Self.nodesAtThreshold(view).filter { $0 != own }
     case .actualPod(let node, _):
-      // What nodes leave behind goes with them.
+      // The reports of deleted nodes must be removed.
       return view[Self.key(of: node)] == nil ? [.object(Self.key(of: node))] : []
     case .actualProxy(let node): return [.object(Self.key(of: node))]
     case .object, .desiredPod, .grant, .candidate, .policy, .balancer, .allocation, .record, .drain,
@@ -58,14 +58,14 @@ public struct NodeLifecycle: Reconciler {
 
   static func key(of node: String) -> ObjectKey { ObjectKey(.node, name: node) }
 
-  /// Returns the silent nodes if one change may have taken their share across the threshold, since
-  /// their taints depend on that.
+  /// Returns the unresponsive nodes if one change may have moved their share across the threshold,
+  /// since their taints depend on it.
   private static func nodesAtThreshold(_ view: ClusterView) -> [WorkKey] {
     guard abs(unresponsiveExcess(view)) <= 100 else { return [] }
     return view.unresponsiveNodes.sorted().map { .object(key(of: $0)) }
   }
 
-  /// The node of a pod that may have to leave it, or that it no longer vouches for.
+  /// Returns a pod's node if it is unresponsive or has a NoExecute taint.
   private static func unhealthyNodeKeys(of pod: StoredObject?, in view: ClusterView) -> [WorkKey] {
     guard let name = pod?.pod?.node, !name.isEmpty, let node = view[key(of: name)] else {
       return []
@@ -107,16 +107,16 @@ public struct NodeLifecycle: Reconciler {
     return plan
   }
 
-  /// Above this share of silent nodes it is more likely that the network fails than that they do
+  /// Above this share of unresponsive nodes, a network failure is more likely than node failures
   /// (kube-controller-manager --unhealthy-zone-threshold).
   private static let unhealthyThresholdPercent = 55
 
-  /// Returns by how many hundredths of a node the silent ones are above that share.
+  /// Returns how far the number of unresponsive nodes exceeds that share, in hundredths of a node.
   private static func unresponsiveExcess(_ view: ClusterView) -> Int {
     view.unresponsiveNodes.count * 100 - view.count(of: .node) * unhealthyThresholdPercent
   }
 
-  // MARK: - Coming and going
+  // MARK: - Registration and removal
 
   /// Whether the agent has not seen its Node yet. As with the kubelet, a Node that is deleted later
   /// stays deleted until the agent restarts.
@@ -140,8 +140,8 @@ public struct NodeLifecycle: Reconciler {
     ])
   }
 
-  /// A Node that was deleted while its agent is silent is gone permanently: what the agent reported
-  /// goes too. Should it come back, it reports again.
+  /// Removes the reports of a Node that was deleted while its agent is unresponsive. If the agent
+  /// returns, it reports again.
   private static func removeReports(_ key: ObjectKey, in view: ClusterView) -> Plan {
     let guards: [Guard] = [.absent(.object(key)), .absent(.heartbeat(key.name))]
     let steps = view.entries(ofNode: key.name).compactMap { entry -> Step? in

@@ -3,15 +3,15 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Whether a node is heard, and by what: Keelson's own agents hold a heartbeat key in the store,
-/// whose lease ends when they fall silent; a kubelet renews a Lease in `kube-node-lease`, and the
+/// Determines whether a node is responsive. A Keelson agent holds a heartbeat key in the store,
+/// which expires with its lease. A kubelet renews a Lease in `kube-node-lease`, and the heartbeat
 /// times in its status.
 struct NodeLiveness {
-  /// What tells of the node.
+  /// The source of the node's heartbeats.
   enum Source {
-    /// An agent of Keelson's; nil: its heartbeat is gone.
+    /// A Keelson agent. `heartbeat` is nil if it has expired.
     case agent(heartbeat: StoredObject?)
-    /// Whoever registered the Node himself. Nil: it has no Lease.
+    /// A kubelet that registered the Node itself. `lease` is nil if it has no Lease.
     case kubelet(lease: StoredObject?, lastSeen: WallTime, grace: Duration)
   }
 
@@ -19,9 +19,9 @@ struct NodeLiveness {
   private let name: String
   private let now: WallTime
 
-  /// A kubelet that is not heard for so long is silent (--node-monitor-grace-period).
+  /// A kubelet is unresponsive after this time without a heartbeat (--node-monitor-grace-period).
   static let grace = Duration.seconds(50)
-  /// As long as it has never said how it is (--node-startup-grace-period).
+  /// The grace period for a kubelet that has never posted its status (--node-startup-grace-period).
   static let startupGrace = Duration.seconds(60)
 
   init(of node: StoredObject, _ name: String, in view: ClusterView, now: WallTime) {
@@ -43,7 +43,7 @@ struct NodeLiveness {
     source = .kubelet(lease: lease, lastSeen: max(renewed, posted), grace: Self.grace)
   }
 
-  /// One of Keelson's agents speaks for the node, or did.
+  /// Whether the node has, or had, a Keelson agent.
   static func hasKeelsonAgent(_ name: String, in view: ClusterView) -> Bool {
     view[.actualNode(name)] != nil || view[.heartbeat(name)] != nil
   }
@@ -56,7 +56,8 @@ struct NodeLiveness {
     CoreV1.Node(node).status.conditions["Ready"]
   }
 
-  /// As far as it is known without a clock: what was found out about a kubelet is in its Node.
+  /// Whether the node is known to be unresponsive without reading a clock. For a kubelet, this uses
+  /// the Node's status.
   static func isKnownUnresponsive(_ node: StoredObject, in view: ClusterView) -> Bool {
     node.objectKey.map { view.unresponsiveNodes.contains($0.name) } ?? false
   }
@@ -74,13 +75,14 @@ struct NodeLiveness {
     }
   }
 
-  /// After this a kubelet that has said nothing more is silent; nil if a change will tell.
+  /// The time until a kubelet without further heartbeats becomes unresponsive. Nil if no timer is
+  /// needed.
   var requeueAfter: Duration? {
     guard case .kubelet(_, _, let grace) = source, isResponsive else { return nil }
     return grace - (timeSinceLastSeen ?? .zero) + .milliseconds(1)
   }
 
-  /// That the node is still silent, or still heard, when the store takes what follows from it.
+  /// Guards that the node is still responsive, or still unresponsive, when a step is committed.
   var guards: [Guard] {
     switch source {
     case .agent(let heartbeat): [heartbeat.map(Guard.exists) ?? .absent(.heartbeat(name))]

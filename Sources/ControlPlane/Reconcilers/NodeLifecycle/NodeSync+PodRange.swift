@@ -14,8 +14,8 @@ extension NodeSync {
     NodeRecord(node.json).podRanges.map(\.description)
   }
 
-  /// Makes the Node name the ranges of pods that its agent reports; nil if it does. The API lets
-  /// `podCIDRs` not even gain a family, so any later change goes into an annotation.
+  /// The step that copies the agent's pod CIDRs to the Node, or nil if they match. `podCIDRs` is
+  /// immutable once set, so later changes go into an annotation.
   var podRangeStep: Step? {
     guard let report else { return nil }
     let ranges = Self.podRanges(of: report)

@@ -3,14 +3,14 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// What a Node object must say: its status as the agent reports it, its conditions as far as the
-/// agent can be heard, and the taints that follow from them.
+/// Computes the updates to a Node object: the status that its agent reports, its conditions, and
+/// the resulting taints.
 struct NodeSync {
   let node: StoredObject
-  /// What Keelson's agent says of the node; nil if none speaks for it.
+  /// The Keelson agent's report, or nil if the node has no such agent.
   let report: StoredObject?
   let liveness: NodeLiveness
-  /// So many nodes are silent that none counts as lost.
+  /// Whether so many nodes are unresponsive that evictions are suspended.
   let isDisrupted: Bool
   let now: WallTime
 
@@ -18,8 +18,9 @@ struct NodeSync {
 
   // MARK: - Status
 
-  /// Nil if the status is as it should be. What somebody else has written stays: a kubelet keeps
-  /// its own status, and an agent's is merged into what is there.
+  /// The step that updates the status, or nil if it is up to date. Fields of other writers are
+  /// preserved: a kubelet maintains its own status, and an agent's report is merged into the
+  /// existing one.
   var statusStep: Step? {
     if liveness.isResponsive, report == nil { return nil }
     var changed = CoreV1.Node(node)
@@ -72,7 +73,8 @@ struct NodeSync {
 
   // MARK: - Labels
 
-  /// What the kubelet puts on its Node: the older names too, which manifests still select by.
+  /// Returns the labels that the kubelet sets on its Node, including the deprecated ones that
+  /// manifests still select by.
   static func defaultLabels(_ name: String, _ report: StoredObject) -> [String: String] {
     let info = CoreV1.Node(report).status.nodeInfo
     let labels = [
@@ -83,7 +85,8 @@ struct NodeSync {
     return labels.filter { !$0.value.isEmpty }
   }
 
-  /// Adds what an earlier version did not put on; nil if nothing is missing.
+  /// The step that adds default labels that an earlier version did not set, or nil if none are
+  /// missing.
   var labelsStep: Step? {
     guard let report else { return nil }
     let missing = Self.defaultLabels(name, report).filter { node.meta.labels[$0.key] == nil }
@@ -95,7 +98,7 @@ struct NodeSync {
 
   // MARK: - Conditions
 
-  /// Tells of a change of readiness, or else of pressure.
+  /// Returns the Event for a change of readiness, or else of a pressure condition.
   private func event(_ conditions: [Condition]) -> PlannedEvent? {
     let isReady = conditions.isTrue("Ready")
     var reasons = isReady == node.node?.isReady ? [] : [isReady ? "NodeReady" : "NodeNotReady"]
@@ -119,8 +122,8 @@ struct NodeSync {
 
   private static let conditionTypes = ["Ready", "MemoryPressure", "DiskPressure", "PIDPressure"]
 
-  /// kube-controller-manager's node lifecycle controller, tryUpdateNodeHealth: what is Unknown
-  /// already stays as it is.
+  /// The conditions of an unresponsive node. Those that are already Unknown are unchanged
+  /// (kube-controller-manager's node lifecycle controller, tryUpdateNodeHealth).
   private var unknownConditions: [Condition] {
     Self.conditionTypes.reduce(into: current) { conditions, type in
       guard conditions[type]?.status != "Unknown" else { return }
@@ -160,7 +163,7 @@ struct NodeSync {
     conditions.replace(desired)
   }
 
-  /// The kubelet's words for its conditions (nodestatus setters).
+  /// Returns the kubelet's reason and message for a condition (nodestatus setters).
   private static func defaultReason(_ type: String, isTrue: Bool) -> (
     reason: String, message: String
   )? {
@@ -183,7 +186,7 @@ struct NodeSync {
 
   // MARK: - Taints
 
-  /// Taints that nobody but this reconciler puts on and takes off.
+  /// The taints that only this reconciler adds and removes.
   private static let ownKeys: Set<String> = [
     "node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable",
     "node.kubernetes.io/memory-pressure", "node.kubernetes.io/disk-pressure",
@@ -221,7 +224,8 @@ struct NodeSync {
     return Step([.update(from: node, to: changed.json)], guards: liveness.guards)
   }
 
-  /// Times are written in whole seconds: rounded up, so that no pod has to leave early.
+  /// The current time, rounded up to the whole seconds that are stored, so that no pod is evicted
+  /// early.
   private var nextSecond: WallTime {
     let part = now.milliseconds % 1000
     guard part > 0 else { return now }
@@ -229,7 +233,8 @@ struct NodeSync {
     return overflow ? now : WallTime(milliseconds: sum)
   }
 
-  /// As node lifecycle's nodeConditionToTaintKeyStatusMap has them.
+  /// The taints that the node's conditions imply (node lifecycle's
+  /// nodeConditionToTaintKeyStatusMap).
   private var desiredTaints: [Taint] {
     var taints: [Taint] = []
     func add(_ name: String, _ effect: Taint.Effect = .noSchedule) {
@@ -246,7 +251,7 @@ struct NodeSync {
     if ready != "True" {
       let name = ready == "Unknown" ? "unreachable" : "not-ready"
       add(name)
-      // Of one that has not said how it is nobody knows that it cannot keep its pods.
+      // A node that has never posted its status is not known to be unable to run its pods.
       if !isDisrupted, ready != nil { add(name, .noExecute) }
     }
     return taints

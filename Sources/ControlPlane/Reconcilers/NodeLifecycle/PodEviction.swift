@@ -3,9 +3,9 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Sends pods away from a node whose NoExecute taints they do not tolerate any longer, and says of
-/// a silent node's pods that they are not ready (kube-controller-manager's taint eviction and node
-/// lifecycle controllers).
+/// Evicts pods that no longer tolerate their node's NoExecute taints, and marks the pods of an
+/// unresponsive node as not ready (kube-controller-manager's taint eviction and node lifecycle
+/// controllers).
 struct PodEviction {
   let node: StoredObject
   private let liveness: NodeLiveness
@@ -50,14 +50,14 @@ struct PodEviction {
     return plan
   }
 
-  /// A day at most: what pods tolerate may be more than a clock can count.
+  /// Returns the delay, capped at one day, because a toleration may be long enough to overflow.
   private func wait(until evictionTime: WallTime) -> Duration {
     let (remaining, overflow) = evictionTime.milliseconds.subtractingReportingOverflow(
       now.milliseconds)
     return overflow ? .seconds(86_400) : min(.milliseconds(remaining), .seconds(86_400))
   }
 
-  /// When the pod has to leave; nil: never.
+  /// Returns when the pod must be evicted, or nil for never.
   private func evictionTime(_ pod: StoredObject, _ requirements: PodRequirements, _ taints: [Taint])
     -> WallTime?
   {
@@ -79,20 +79,21 @@ struct PodEviction {
     return earliest
   }
 
-  /// The pod's time begins with the taint, or when the pod came to the node if that was later.
+  /// A toleration starts when the taint was added, or when the pod was bound if that was later.
   private func tolerationStart(_ taint: Taint, _ pod: StoredObject) -> WallTime {
     let bound = CoreV1.Pod(pod).status.conditions["PodScheduled"]?.lastTransitionTime
     return max(taint.timeAdded ?? now, bound ?? taint.timeAdded ?? now)
   }
 
-  /// Clamped to 64 bits; a time below zero counts as none.
+  /// Adds seconds, saturating at 64 bits. A negative number counts as 0.
   static func time(_ start: WallTime, plus seconds: Int64) -> WallTime {
     let (product, overflow) = max(0, seconds).multipliedReportingOverflow(by: 1000)
     let (sum, sumOverflow) = start.milliseconds.addingReportingOverflow(product)
     return WallTime(milliseconds: overflow || sumOverflow ? .max : sum)
   }
 
-  /// The Node as it was read, and its silence: a node that came back keeps its pods.
+  /// Guards that the Node is unchanged and still unresponsive, so that a recovered node keeps its
+  /// pods.
   private var guards: [Guard] {
     [.unchanged(node)] + (isUnresponsive ? liveness.guards : [])
   }

@@ -4,8 +4,8 @@ import NetworkModel
 import Objects
 import ReconcilerKit
 
-/// Turns the report of a node's proxy into the Node's condition `ServiceProxyReady`, and its news
-/// into Events. A node that has never had a proxy has no such condition.
+/// Converts the report of a node's proxy into the Node condition `ServiceProxyReady`, and its
+/// changes into Events. A node that has never had a proxy has no such condition.
 struct ProxyCondition {
   private let node: StoredObject
   private let report: ProxyReport?
@@ -20,7 +20,7 @@ struct ProxyCondition {
     report = view[.actualProxy(node.meta.name)].map { ProxyReport($0.json) }
   }
 
-  /// The write that brings the condition up to date; nil if it is.
+  /// The step that updates the condition, or nil if it is up to date.
   var step: Step? {
     var changed = CoreV1.Node(node)
     let before = changed.status.conditions[Self.type]

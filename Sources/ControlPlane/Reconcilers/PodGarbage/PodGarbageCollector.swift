@@ -3,20 +3,20 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Removes pods that nobody else can: those of a node that no longer exists, deleted ones that have
-/// no node or one that is out of service, and the oldest ended ones when there are too many
+/// Deletes pods that nothing else would: those of deleted nodes, terminating ones that are
+/// unscheduled or on an out-of-service node, and the oldest terminated ones above a threshold
 /// (kube-controller-manager's pod garbage collector).
 public struct PodGarbageCollector: Reconciler {
   public let name = "pod-garbage"
   public let electsLeader = true
   public let collections: [Collection] = [.objects(.pod), .objects(.node), .nodes]
 
-  /// Ended pods beyond this many go, the oldest first (--terminated-pod-gc-threshold).
+  /// Above this number, terminated pods are deleted, oldest first (--terminated-pod-gc-threshold).
   public let terminatedPodsMax: Int
 
-  /// How long a node may be gone before its pods are given up: podgc's quarantine.
+  /// How long a node may be missing before its pods are deleted (podgc's quarantine).
   private static let nodeGrace = Duration.seconds(40)
-  /// Pods removed in one plan: the next one counts again.
+  /// The maximum number of pods that one plan deletes.
   private static let removalsMax = 500
 
   public init(terminatedPodsMax: Int = 12_500) {
@@ -24,7 +24,7 @@ public struct PodGarbageCollector: Reconciler {
     self.terminatedPodsMax = terminatedPodsMax
   }
 
-  // MARK: - What matters
+  // MARK: - Watched changes
 
   public func affectedKeys(
     old: StoredObject?, new: StoredObject?, in view: ClusterView
@@ -67,13 +67,15 @@ public struct PodGarbageCollector: Reconciler {
       && view[.actualNode(node)].map(NodeLifecycle.requestsRegistration) != true
   }
 
-  /// With this taint an administrator vouches that nothing runs on a node that is not ready.
+  /// Whether the node is not ready and has the taint by which an administrator confirms that it
+  /// runs nothing.
   static func isOutOfService(_ node: StoredObject) -> Bool {
     guard let info = node.node, !info.isReady else { return false }
     return info.taints.contains { $0.key == "node.kubernetes.io/out-of-service" }
   }
 
-  /// Returns the node of a deleted pod if it is out of service, and so will never report the end.
+  /// Returns the node of a deleted pod if it is out of service, and so will never report the pod's
+  /// termination.
   private static func outOfServiceNode(of pod: StoredObject, in view: ClusterView) -> StoredObject?
   {
     guard pod.meta.isBeingDeleted, let name = pod.pod?.node else { return nil }
@@ -99,8 +101,8 @@ public struct PodGarbageCollector: Reconciler {
     return collectOrphan(pod, on: info.node, in: view, now: context.now)
   }
 
-  /// Force-deletes the pod once its node has been gone for the grace. When that began is kept in
-  /// the pod's condition DisruptionTarget, so that any copy goes on where another one stopped.
+  /// Force-deletes the pod once its node has been missing for the grace period. The start time is
+  /// stored in the pod's DisruptionTarget condition, so that it survives a leader change.
   private func collectOrphan(
     _ pod: StoredObject, on node: String, in view: ClusterView, now: WallTime
   )
@@ -121,8 +123,8 @@ public struct PodGarbageCollector: Reconciler {
     return Self.forceDelete(pod, guards)
   }
 
-  /// Deletes a pod by force. If finalizers keep it, it is marked as failed: their owners, such as a
-  /// Job, wait for an end that no node will report.
+  /// Force-deletes a pod. If finalizers retain it, it is marked as failed, because their owners,
+  /// such as a Job, wait for a terminal phase that no node will report.
   private static func forceDelete(_ pod: StoredObject, _ guards: [Guard]) -> Plan {
     guard pod.meta.isBeingDeleted, !pod.meta.finalizers.isEmpty else {
       return Plan([remove(pod, guards)])
@@ -137,7 +139,7 @@ public struct PodGarbageCollector: Reconciler {
     Step([.delete(pod, DeleteOptions(gracePeriodSeconds: 0))], guards: guards)
   }
 
-  // MARK: - The mark
+  // MARK: - DisruptionTarget condition
 
   private static let markType = "DisruptionTarget"
   private static let markReason = "DeletionByPodGC"
@@ -166,7 +168,7 @@ public struct PodGarbageCollector: Reconciler {
     return Step([.updateStatus(from: pod, to: changed.json)], guards: guards)
   }
 
-  // MARK: - Too many
+  // MARK: - Terminated pods
 
   private func deleteTerminatedPods(_ view: ClusterView) -> Plan {
     let pods = view.objects(.pod)

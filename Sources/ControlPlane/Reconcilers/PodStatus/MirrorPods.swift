@@ -3,8 +3,8 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Keeps a mirror in the API for each static pod that a node reports, with the pod's status. A
-/// mirror only shows the pod: one that is deleted comes back, and the pod notices nothing.
+/// Maintains a mirror pod in the API, including its status, for each static pod that a node
+/// reports. A deleted mirror pod is recreated, and the static pod is not affected.
 public struct MirrorPods: Reconciler {
   public let name = "mirror-pods"
   public let fieldManager = "kubelet"
@@ -13,7 +13,7 @@ public struct MirrorPods: Reconciler {
     .objects(.namespace), .objects(.node), .objects(.pod), .nodes,
   ]
 
-  /// As the kubelet has it, this annotation holds the static pod's own uid.
+  /// As with the kubelet, this annotation holds the static pod's own uid.
   private static let hashKey = "kubernetes.io/config.hash"
   private static let uidPrefix = "static-"
   private static let volumeFields: Set = ["name", "hostPath", "emptyDir", "downwardAPI", "image"]
@@ -54,7 +54,7 @@ public struct MirrorPods: Reconciler {
       return .nothing
     }
     let report = view[reportKey]
-    // An invalid report does not mean that the static pod is gone.
+    // An invalid report does not mean that the static pod was removed.
     if report?.json["failure"] != nil { return .nothing }
     let reportGuards = [report.map(Guard.unchanged) ?? .absent(reportKey)]
     let manifest = report?.json["staticPod"]?.object.map { CoreV1.Pod($0) }
@@ -80,7 +80,7 @@ public struct MirrorPods: Reconciler {
       view[key] == nil, !manifest.spec.isEmpty, hasNoReferences(manifest.spec),
       let owner = view[ObjectKey(.node, name: node)]
     else { return .nothing }
-    // Nothing tells of every namespace that is made.
+    // The creation of a namespace does not queue this key, so it is polled.
     guard view[ObjectKey(.namespace, name: namespace)] != nil else {
       return Plan(requeueAfter: .seconds(10))
     }
@@ -100,8 +100,8 @@ public struct MirrorPods: Reconciler {
     return Plan([Step([.create(.pod, pod.json)], guards: guards)])
   }
 
-  /// The API lets a node read what its pods name. So a report, which the node writes as it likes,
-  /// must not make a pod that names anything.
+  /// Whether a spec refers to no API objects. A node may read the objects that its pods refer to,
+  /// and controls its own reports, so a mirror pod must not refer to any.
   private static func hasNoReferences(_ spec: CoreV1.PodSpec) -> Bool {
     let references = PodReferences(of: CoreV1.Pod { $0.spec = spec })
     return spec.volumes.flatMap(\.json.members).allSatisfy { volumeFields.contains($0.name) }

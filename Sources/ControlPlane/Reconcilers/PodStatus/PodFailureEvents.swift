@@ -2,25 +2,26 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// The events for a node's report: a pod or a container has begun to wait because of an error.
+/// Derives Events from a node's report: a pod or container has started waiting because of an error.
 ///
 /// There is one event for each change of reason, not one for each attempt. A transaction records
 /// one event, so if a report has several errors, the statuses of the other containers stay
 /// unchanged until the next write.
 struct PodFailureEvents {
-  /// With the status before the report.
+  /// The pod, with its status before the report.
   let pod: StoredObject
   /// The status with the report merged in.
   let status: CoreV1.PodStatus
 
-  /// Nothing is wrong with a container that waits for one of these.
+  /// The waiting reasons that are not errors.
   private static let normalReasons: Set<String> = [
     "", "ContainerCreating", "PodInitializing", "Stopped",
   ]
-  /// Each try of a pull goes through both; the node tells of them, and counts the repeats.
+  /// Each pull attempt passes through both reasons. The node records and counts their Events
+  /// itself.
   private static let reportedByNode: Set<String> = ["ErrImagePull", "ImagePullBackOff"]
 
-  /// Containers beyond this many in a list get no events.
+  /// Only this many containers in each list get Events.
   private static let containersMax = 32
 
   /// The status to write next, and its event.
@@ -40,8 +41,8 @@ struct PodFailureEvents {
     _ containers: inout [CoreV1.ContainerStatus], _ earlier: [CoreV1.ContainerStatus],
     first: inout PlannedEvent?
   ) {
-    // Each event costs a write, and a node chooses the length of the list. Duplicate names would
-    // never stop looking new.
+    // Each Event costs a write, and the node controls the length of the list. Duplicate names would
+    // always look new.
     var seen: Set<String> = []
     for index in containers.indices.prefix(Self.containersMax) {
       let name = containers[index].name
@@ -73,7 +74,7 @@ struct PodFailureEvents {
     }
   }
 
-  /// What stands before the reason why a node did not take a pod (kubelet rejectPod).
+  /// The prefix of the message with which a node rejects a pod (kubelet rejectPod).
   private static let rejectionPrefix = "Pod was rejected: "
 
   private func event(of container: CoreV1.ContainerStatus, before: CoreV1.ContainerStatus?)

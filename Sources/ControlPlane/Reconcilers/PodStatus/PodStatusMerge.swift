@@ -7,11 +7,12 @@ import Objects
 struct PodStatusMerge {
   let pod: StoredObject
   let report: StoredObject
-  /// The node's heartbeat is gone: what it said last proves no longer that the pod is ready.
+  /// Whether the node's heartbeat has expired, so that its last report no longer proves that the
+  /// pod is ready.
   let isNodeUnresponsive: Bool
   let now: WallTime
 
-  /// The node decides these, and no other condition.
+  /// The only conditions that the node owns.
   static let nodeConditions =
     [
       "PodReadyToStartContainers", "Initialized", "Ready", "ContainersReady", "DisruptionTarget",
@@ -20,7 +21,8 @@ struct PodStatusMerge {
   /// These are removed when the node no longer reports them.
   private static let transientConditions = ["PodResizePending", "PodResizeInProgress"]
 
-  /// The merged status, or nil if the report must be ignored because the pod has ended.
+  /// The merged status, or nil if the report must be ignored because the pod is in a terminal
+  /// phase.
   var result: CoreV1.PodStatus? {
     let reported = CoreV1.Pod(report).status
     guard let info = pod.pod, !reported.isEmpty else { return nil }
@@ -33,7 +35,8 @@ struct PodStatusMerge {
     ] {
       if let value = reported.json[name], !value.isNull { status.json[name] = value }
     }
-    // The first one is kept, because a node does not persist it for a pod that has not started.
+    // The first start time is retained, because a node does not persist it for a pod that has not
+    // started.
     if status.startTime == nil { status.startTime = reported.startTime }
     if reported.hostIPs.isEmpty, !reported.hostIP.isEmpty {
       status.hostIPs = [.init { $0.ip = reported.hostIP }]
@@ -41,7 +44,7 @@ struct PodStatusMerge {
     if reported.podIPs.isEmpty, !reported.podIP.isEmpty {
       status.podIPs = [.init { $0.ip = reported.podIP }]
     }
-    // Another component may have recorded why the pod ended.
+    // Another component may have recorded why the pod terminated.
     if !info.isTerminal || !reported.reason.isEmpty { status.reason = reported.reason }
     if !info.isTerminal || !reported.message.isEmpty { status.message = reported.message }
     status.conditions = merging(reported, into: status.conditions)
@@ -64,7 +67,7 @@ struct PodStatusMerge {
       var since = desired.lastTransitionTime
       // A node reports when containers started and ended, but not when a probe's result changed.
       if isReadinessCondition, existing != nil { since = nil }
-      // A new pod is unready since its start, which tells StatefulSets that it was never ready.
+      // A new pod is unready since its start, which shows StatefulSets that it was never ready.
       if isReadinessCondition, existing == nil, desired.status == "False",
         self.report.pod?.isTerminal != true
       {
@@ -87,8 +90,8 @@ struct PodStatusMerge {
     return reported
   }
 
-  /// A pod is ready only when the conditions that its readiness gates name are True
-  /// (kubelet status.GenerateReadyCondition).
+  /// A pod is ready only if the conditions of all its readiness gates are True (kubelet
+  /// status.GenerateReadyCondition).
   private func applyReadinessGates(to ready: inout Condition, in conditions: [Condition]) {
     guard ready.status == "True" else { return }
     var unmet: [String] = []

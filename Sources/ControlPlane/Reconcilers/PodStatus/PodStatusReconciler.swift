@@ -3,11 +3,11 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Merges what a node reports of a pod into the pod's status, and removes a deleted pod once its
-/// node has stopped it.
+/// Merges a node's report of a pod into the pod's status, and removes a deleted pod once its node
+/// has stopped it.
 ///
-/// It has no leader: each write compares the pod, the report and the node's heartbeat that it
-/// follows from, so all copies may act at once and on old views.
+/// It has no leader: each write compares the pod, the report and the node's heartbeat, so all
+/// replicas may run concurrently and on stale views.
 public struct PodStatusReconciler: Reconciler {
   public let name = "pod-status"
   public let fieldManager = "kubelet"
@@ -29,7 +29,7 @@ public struct PodStatusReconciler: Reconciler {
     case .actualPod: return new == nil ? [] : [.key(object.key)]
     case .desiredPod(let node, let uid): return [.key(.actualPod(node: node, uid: uid))]
     case .heartbeat(let node):
-      // Renewals write nothing: this is a node that fell silent or spoke again.
+      // Renewals cause no write, so the node has become unresponsive or has recovered.
       return view.entries(ofNode: node).compactMap { entry in
         if case .actualPod = entry.key { .key(entry.key) } else { nil }
       }
@@ -59,7 +59,7 @@ public struct PodStatusReconciler: Reconciler {
     return Self.merge(report, into: pod, on: node, in: view, now: context.now, isCurrent: isCurrent)
   }
 
-  /// Plans the write that brings a pod's status up to its node's report. `isCurrent` says that the
+  /// Plans the write that updates a pod's status from its node's report. `isCurrent` is whether the
   /// node has seen the pod's generation.
   static func merge(
     _ report: StoredObject, into pod: StoredObject, on node: String, in view: ClusterView,
@@ -73,7 +73,8 @@ public struct PodStatusReconciler: Reconciler {
     var updated = CoreV1.Pod(pod)
     updated.status = merged
     guard !pod.isEquivalent(to: updated.json) else { return .nothing }
-    // Only together with another change: during an upgrade, an older copy removes these fields.
+    // Set only together with another change, because during an upgrade an older replica removes
+    // these fields.
     for index in merged.conditions.indices
     where PodStatusMerge.nodeConditions.contains(merged.conditions[index].type) {
       merged.conditions[index].observedGeneration = merged.observedGeneration
@@ -86,8 +87,8 @@ public struct PodStatusReconciler: Reconciler {
     return Plan([Step([.updateStatus(from: pod, to: updated.json)], guards: guards, event: event)])
   }
 
-  /// Whether the node has acted on the deletion, and nothing of the pod runs or is mounted. A
-  /// driver must not be asked to delete a volume that is still mounted.
+  /// Whether the node has processed the deletion, and no container is running and no volume is
+  /// mounted. A driver must not delete a volume that is still mounted.
   private static func hasStopped(_ report: StoredObject, _ desired: StoredObject) -> Bool {
     guard desired.meta.isBeingDeleted, report.pod?.isTerminal == true,
       report.json["hasMounts"] != true,

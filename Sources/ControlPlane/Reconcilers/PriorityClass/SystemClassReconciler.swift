@@ -2,8 +2,8 @@ import ObjectRules
 public import Objects
 public import ReconcilerKit
 
-/// Makes the priority classes that every cluster has, at the start and whenever one is gone
-/// (kube-apiserver's hook bootstrap-system-priority-classes).
+/// Creates the system priority classes, at startup and whenever one is deleted (kube-apiserver's
+/// hook bootstrap-system-priority-classes).
 public struct SystemClassReconciler: Reconciler {
   public let name = "priorityclass"
   public let electsLeader = true

@@ -2,43 +2,44 @@ import Base
 import JSON
 import Objects
 
-/// Which of a ReplicaSet's pods go first when there are too many (controller.ActivePodsWithRanks):
+/// The order in which a ReplicaSet's excess pods are deleted (controller.ActivePodsWithRanks):
 ///
 /// 1. bound to no node
 /// 2. pending, then of unknown phase, then running
 /// 3. not ready
 /// 4. the lower `controller.kubernetes.io/pod-deletion-cost`
-/// 5. more pods of its kin on the same node
+/// 5. more related pods on the same node
 /// 6. ready for a shorter time, by powers of two
 /// 7. more restarts
 /// 8. younger, by powers of two
 ///
-/// What is alike in all of them goes by uid.
+/// Ties are broken by uid.
 struct DeletionOrder {
   private let pods: [StoredObject]
   private let ranks: [Rank]
 
-  /// Smaller ones go first.
+  /// The sort key of a pod. Lower ranks are deleted first.
   private struct Rank {
     let isBound: Bool
     let phase: Int
     let isReady: Bool
     let cost: Int32
     let relatedPodCount: Int
-    /// The power of two of the time; -1 for none or one to come.
+    /// The base-2 logarithm of the time that the pod has been ready, or -1 if it is unknown or in
+    /// the future.
     let readyFor: Int
     let restarts: Int64
     let age: Int
     let uid: String
   }
 
-  /// `related`: the active pods, of this and of sibling ReplicaSets, by node.
+  /// `related` is the number of active pods on each node, of this and of sibling ReplicaSets.
   init(_ pods: [StoredObject], related: [String: Int], now: WallTime) {
     self.pods = pods
     ranks = pods.map { Self.rank(of: $0, related, now) }
   }
 
-  /// The first ones to go, in order.
+  /// Returns the first `count` pods to delete, in order.
   func first(_ count: Int) -> [StoredObject] {
     let order = pods.indices.sorted { Self.precedes(ranks[$0], ranks[$1]) }
     return order.prefix(count).map { pods[$0] }
@@ -67,8 +68,8 @@ struct DeletionOrder {
     if left.relatedPodCount != right.relatedPodCount {
       return left.relatedPodCount > right.relatedPodCount
     }
-    // Kubernetes ends here with the uid when two ready pods' times are alike; the restarts and the
-    // age still tell more.
+    // Kubernetes compares the uids if two pods have similar ready times. Here the restarts and the
+    // age are compared first.
     if left.isReady, left.readyFor != right.readyFor { return left.readyFor < right.readyFor }
     if left.restarts != right.restarts { return left.restarts > right.restarts }
     if left.age != right.age { return left.age < right.age }
@@ -83,7 +84,8 @@ struct DeletionOrder {
     }
   }
 
-  /// A whole number of 32 bits as Kubernetes takes it, without plus sign or leading zeros; else 0.
+  /// Parses a 32-bit integer as Kubernetes does, without a plus sign or leading zeros. Returns 0 if
+  /// it is invalid.
   private static func cost(_ text: String?) -> Int32 {
     guard let text, let first = text.utf8.first, let cost = Int32(text),
       text == "0" || first == UInt8(ascii: "-")

@@ -1,18 +1,18 @@
 import Base
 import Objects
 
-/// Spaces out the pods of a ReplicaSet that fail as soon as they are made, such as those that name
-/// a node under pressure. Without it they would fill the store as fast as the node rejects them.
+/// Delays the replacement of ReplicaSet pods that fail right after creation, such as those assigned
+/// to a node under pressure. Otherwise they would fill the store as fast as the node rejects them.
 ///
-/// The failed pods are the only record, so the back-off survives a restart of the controller.
+/// The backoff is derived from the failed pods, so it survives a controller restart.
 enum ReplacementBackoff {
-  /// Only pods that were made within this time count.
+  /// Only pods that were created within this time count.
   private static let windowSeconds: Int64 = 600
   private static let delaySecondsMax: Int64 = 60
-  /// The back-off begins when every replica has failed so often on average.
+  /// The backoff starts when every replica has failed this many times on average.
   private static let roundsMin = 3
 
-  /// Returns the time before which no pod is to be made, or nil if one may be made now.
+  /// Returns the earliest time at which a pod may be created, or nil if one may be created now.
   static func end(after pods: [StoredObject], replicas: Int, now: WallTime) -> WallTime? {
     let window = now.adding(seconds: -windowSeconds)...now.adding(seconds: delaySecondsMax)
     let creationTimes = pods.filter { $0.pod?.phase == .failed }.compactMap(\.meta.creationTime)

@@ -3,20 +3,20 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Keeps as many pods of a template as a ReplicaSet asks for (kube-controller-manager's replicaset
+/// Maintains the desired number of pods for each ReplicaSet (kube-controller-manager's replicaset
 /// controller).
 ///
-/// Its pods' number is bounded at every revision of the store: each pod is made in a transaction
-/// that compares the ReplicaSet, so that none is made for a number that holds no longer; and a
-/// status with `observedGeneration` says how many there were when the new number was known. A
-/// Deployment relies on both.
+/// The number of pods is bounded at every store revision. Each pod is created in a transaction that
+/// compares the ReplicaSet, so none is created for an outdated replica count. A status with the
+/// current `observedGeneration` counts all pods that existed when the new count was seen.
+/// Deployments rely on both.
 public struct ReplicaSetReconciler: WorkloadController {
   public let name: String
   public let eventSource: String
   public let kind: Kind
   public let owns: [Kind] = [.pod]
 
-  /// Does the same for ReplicationControllers, which differ only in how they write a selector.
+  /// The same reconciler for ReplicationControllers, which differ only in their selector format.
   public static let replicationControllers = ReplicaSetReconciler(
     of: .replicationController, eventSource: "replication-controller")
 
@@ -64,7 +64,7 @@ public struct ReplicaSetReconciler: WorkloadController {
         steps.append(control.create(spec.template.pod(named: name, of: set)))
       }
     }
-    // The pods' transactions compare the ReplicaSet: its status waits until they are through.
+    // The pods' transactions compare the ReplicaSet, so the status is updated in a later plan.
     if !steps.isEmpty {
       return .burst(of: steps)
     }
@@ -75,7 +75,7 @@ public struct ReplicaSetReconciler: WorkloadController {
     return Plan(steps, requeueAfter: [counts.nextAvailable, pause].compactMap { $0 }.min())
   }
 
-  /// The registry refused one of its pods: the status says so until all are there.
+  /// Reports a rejected pod in the ReplicaFailure condition, which remains until all pods exist.
   public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
@@ -100,10 +100,10 @@ public struct ReplicaSetReconciler: WorkloadController {
     return Plan([Step([.updateStatus(from: set, to: updated.json)], event: event)])
   }
 
-  /// apps/v1 ReplicaSetReplicaFailure.
+  /// The condition type apps/v1 ReplicaSetReplicaFailure.
   static let failureCondition = "ReplicaFailure"
 
-  /// The active pods of all ReplicaSets of the same controller, by node.
+  /// Returns the number of active pods on each node, across all ReplicaSets of the same controller.
   private func related(to set: StoredObject, in view: ClusterView) -> [String: Int] {
     var sets = [set]
     if let controller = set.meta.controller {
@@ -123,7 +123,7 @@ public struct ReplicaSetReconciler: WorkloadController {
 
   // MARK: - Status
 
-  /// A set that waits for its pods to go changes none of them, but tells how many are left.
+  /// For a set that is being deleted, updates the pod counts without changing any pod.
   private static func updateTerminatingStatus(
     _ set: StoredObject, _ spec: ReplicaSetSpec, in view: ClusterView, now: WallTime
   ) -> Plan {

@@ -1,7 +1,7 @@
 import JSON
 import Objects
 
-/// The spec of a ReplicaSet or a ReplicationController, read once for a plan.
+/// The spec of a ReplicaSet or a ReplicationController, parsed once per plan.
 struct ReplicaSetSpec {
   let replicas: Int64
   let minReadySeconds: Int64

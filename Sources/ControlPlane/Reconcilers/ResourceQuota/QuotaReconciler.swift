@@ -4,13 +4,13 @@ import ObjectRules
 public import Objects
 public import ReconcilerKit
 
-/// Counts what a namespace's objects use of its quotas (kube-controller-manager's resourcequota
-/// controller).
+/// Recomputes the usage in the status of each ResourceQuota (kube-controller-manager's
+/// resourcequota controller).
 ///
-/// What is made is charged in the Txn that makes it; what goes, or has ended, is given back here,
-/// and a new limit holds once what there is has been counted. A count is written only where the
-/// view has reached the quota that it compares: whoever took something since then has changed that
-/// quota.
+/// New objects are charged in the Txn that creates them. This reconciler releases the usage of
+/// deleted and terminated objects, and a new limit takes effect once existing usage is counted. It
+/// writes only if the view has reached the quota's revision, and any later charge changes the quota
+/// and fails the compare.
 public struct QuotaReconciler: Reconciler {
   public let name = "resourcequota"
   public let electsLeader = true
@@ -22,7 +22,7 @@ public struct QuotaReconciler: Reconciler {
     collections = .of(Set(counted + [.resourceQuota]).sorted())
   }
 
-  // MARK: - What matters
+  // MARK: - Watched changes
 
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
@@ -34,7 +34,7 @@ public struct QuotaReconciler: Reconciler {
     guard Self.mayChangeUsage(old, new) else { return [] }
     return quotas.filter { quota in
       guard QuotaCount.applies(quota, key.kind) else { return false }
-      // It was charged when the object was made.
+      // The quota was already charged when the object was created.
       let isCharged = old == nil && quota.modRevision >= new?.createRevision ?? .max
       return !isCharged
     }.map { .key($0.key) }
@@ -44,9 +44,9 @@ public struct QuotaReconciler: Reconciler {
     view.objects(.resourceQuota, in: key.namespace).map { .key($0.key) }
   }
 
-  /// Quotas may count quotas. One that is new to this reconciler is counted: what went under
-  /// another leader may not have been given back. So is one that was charged: its watch may lag, so
-  /// that a later deletion was compared with the use before the charge, and seemed no change.
+  /// Returns the keys for a change of a quota, including other quotas that count quotas. Every
+  /// change causes a recount: a previous leader may have missed a deletion, and if the quota's
+  /// watch lags, a deletion may have been compared with the usage before a charge.
   private static func keys(
     ofQuota key: ObjectKey, _ old: StoredObject?, _ new: StoredObject?,
     _ quotas: ArraySlice<StoredObject>
@@ -60,7 +60,7 @@ public struct QuotaReconciler: Reconciler {
     return keys
   }
 
-  /// What an object uses can have changed.
+  /// Whether the object's quota usage may have changed.
   private static func mayChangeUsage(_ old: StoredObject?, _ new: StoredObject?) -> Bool {
     guard let old, let new else { return true }
     if let before = old.pod, let after = new.pod, before.isTerminal != after.isTerminal {

@@ -2,8 +2,8 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Makes the RuntimeClass `process`, by which a pod asks to run as processes of its host: at the
-/// start, and whenever it is gone.
+/// Creates the RuntimeClass `process`, with which a pod runs as host processes, at startup and
+/// whenever it is deleted.
 public struct ProcessClassReconciler: Reconciler {
   public let name = "runtimeclass"
   public let electsLeader = true

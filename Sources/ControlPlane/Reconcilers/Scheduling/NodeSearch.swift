@@ -1,15 +1,15 @@
 import Base
 import Objects
 
-/// Finds the best node for a pod without looking at all nodes each time.
+/// Finds the best node for a pod without evaluating all nodes each time.
 struct NodeSearch {
   private var rankings: [Template: NodeRanking] = [:]
-  /// How many nodes were looked at for pods that have no ranking yet.
+  /// The number of nodes examined for each template that has no ranking yet.
   private var examinedCounts: [Template: Int] = [:]
-  /// A sample begins where the last one ended, so that every node has its turn.
+  /// Each sample starts where the last one ended, so that all nodes are considered evenly.
   private var nextNodeIndex = 0
 
-  /// The part of an applicant that a ranking depends on.
+  /// The part of a pod's signature that a ranking depends on.
   private struct Template: Hashable {
     let requirements: PodRequirements
     let siblings: Siblings?
@@ -20,7 +20,7 @@ struct NodeSearch {
   private static let rankingsMax = 16
   private static let examinedCountsMax = 4096
 
-  /// Returns a place with the highest score; nil if no node takes the pod.
+  /// Returns the index of a node with the highest score, or nil if no node is feasible.
   mutating func best(
     for signature: PodSignature, _ filters: NodeFilters, _ profile: SchedulerProfile,
     in snapshot: SchedulerSnapshot, random: inout PRNG
@@ -62,7 +62,7 @@ struct NodeSearch {
     return CandidateNodes(indexes: indexes, count: indexes.count)
   }
 
-  /// A ranking costs a look at every node, so it is made once samples have cost as much.
+  /// Building a ranking examines every node, so it is built once sampling has cost as much.
   private mutating func recordSample(examined: Int, for template: Template, nodeCount: Int) {
     if examinedCounts.count == Self.examinedCountsMax { examinedCounts = [:] }
     examinedCounts[template, default: 0] += examined

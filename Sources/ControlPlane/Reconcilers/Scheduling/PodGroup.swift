@@ -1,12 +1,12 @@
 import Objects
 
-/// Pods that start together or not at all. They say so by two labels or annotations, which are
-/// those of the coscheduling plugin of Kubernetes' SIG Scheduling.
+/// Pods that are scheduled together or not at all. They use the two labels or annotations of the
+/// coscheduling plugin of Kubernetes' SIG Scheduling.
 struct PodGroup {
   let name: Name
-  /// So many of them must have a node.
+  /// The minimum number of pods that must be scheduled.
   let minimum: Int64
-  /// Says what is wrong with the minimum. Such a group never starts.
+  /// The error if the minimum is invalid. Such a group is never scheduled.
   let validationError: String?
 
   struct Name: Hashable {
@@ -17,7 +17,7 @@ struct PodGroup {
   private static let nameKey = "pod-group.scheduling.sigs.k8s.io/name"
   private static let minimumKey = "pod-group.scheduling.sigs.k8s.io/min-available"
 
-  /// Returns nil for a pod that names no group.
+  /// Returns nil for a pod that belongs to no group.
   init?(_ pod: ObjectMeta) {
     guard let text = pod.labels[Self.nameKey] ?? pod.annotations[Self.nameKey] else { return nil }
     name = Name(namespace: pod.namespace, text: text)

@@ -1,7 +1,8 @@
 import JSON
 import Objects
 
-/// All that bears on where a pod may go. Pods with equal applicants get the same answer.
+/// The properties of a pod that affect its placement. Pods with equal signatures get the same
+/// result.
 struct PodSignature: Hashable {
   let requirements: PodRequirements
   let podClass: PodClass
@@ -13,9 +14,9 @@ struct PodSignature: Hashable {
   let scheduler: String
   let images: [String]
 
-  /// The node on which room is being made for it.
+  /// The node on which pods are being preempted for this pod.
   let nominatedNode: String?
-  /// Claims belong to one pod, so this is the uid of a pod that has any.
+  /// The pod's uid if it has claims, because claims make each pod's placement unique.
   let claimOwnerUID: String?
 
   init(_ pod: StoredObject) {
@@ -46,6 +47,6 @@ extension StoredObject {
     return name.isEmpty ? nil : name
   }
 
-  /// Names a namespaced object in messages: `default/web`.
+  /// The object's name in messages, such as `default/web`.
   var qualifiedName: String { "\(objectKey?.namespace ?? "")/\(objectKey?.name ?? "")" }
 }

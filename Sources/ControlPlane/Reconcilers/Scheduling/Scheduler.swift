@@ -1,16 +1,16 @@
 public import Objects
 public import ReconcilerKit
 
-/// Finds a node for each pod that has none.
+/// Assigns each pending pod to a node.
 ///
-/// Many pods are placed in one plan, each bind its own Txn: what the plan has placed counts when it
-/// places the next, and the plan after it begins only when the informers have these binds. A bind
-/// compares the pod and the Node as they were read. A Node changes only when something about it
-/// does (its heartbeat is a key of its own), so no pod lands on a node that was cordoned, tainted
-/// or deleted since; Kubernetes does not exclude that.
+/// One plan schedules many pods, each bound in its own Txn. Earlier placements in the plan count
+/// for later ones, and the next plan starts only after the informers have seen the binds. A bind
+/// compares the pod and the Node. Heartbeats use a separate key, so a Node changes rarely, and
+/// unlike in Kubernetes no pod is bound to a node that was cordoned, tainted or deleted in the
+/// meantime.
 ///
-/// A pod whose claims wait for it is placed twice. First its claims get volumes, or the name of the
-/// node that is to make them; once they are bound, so is the pod.
+/// A pod with WaitForFirstConsumer claims is scheduled twice. First its claims get volumes, or the
+/// node on which to provision them. Once they are bound, the pod is bound.
 public struct Scheduler: Reconciler {
   public var name: String { configuration.electionName }
   public let fieldManager = "kube-scheduler"
@@ -19,23 +19,24 @@ public struct Scheduler: Reconciler {
   public let collections: [Collection]
   let configuration: SchedulerConfiguration
 
-  /// The name by which pods ask for the default profile.
+  /// The `schedulerName` of the default profile.
   public static let schedulerName = "default-scheduler"
-  /// On a pod that fits nowhere: what each node said, as JSON.
+  /// The annotation on an unschedulable pod that lists the reason for each node, as JSON.
   public static let verdictsAnnotation = "keelson.dev/scheduling-verdicts"
   private static let optionalKinds: [Kind] = [
     .persistentVolume, .persistentVolumeClaim, .storageClass, .podDisruptionBudget, .csiDriver,
     .csiNode, .csiStorageCapacity, .deviceClass, .resourceClaim, .resourceSlice,
   ]
 
-  /// `kinds`: those that the cluster can have objects of.
+  /// `kinds` lists the kinds that can exist in the cluster.
   public init(_ configuration: SchedulerConfiguration = .init(), kinds: [Kind] = Kind.all) {
     self.configuration = configuration
     let optional = Self.optionalKinds.filter(kinds.contains)
     collections = ([.pod, .node, .namespace] + optional).map(Collection.objects)
   }
 
-  /// Asks for a plan after any change that could help some pod. The index knows which ones.
+  /// Requests a plan after any change that could make a pod schedulable. The index tracks which
+  /// pods.
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
   {

@@ -2,8 +2,8 @@ import Base
 import Objects
 import ReconcilerKit
 
-/// The scheduler keeps this between plans, so that a plan's cost grows with the pods that it
-/// places, and not with the cluster.
+/// The scheduler's state between plans. With it, the cost of a plan grows with the pods that it
+/// schedules, not with the cluster size.
 struct SchedulerIndex: ViewIndex {
   private let scheduler: Scheduler
   private(set) var snapshot: SchedulerSnapshot
@@ -12,14 +12,15 @@ struct SchedulerIndex: ViewIndex {
   private var changes = ClusterChanges()
   private var provisioning = ProvisioningBackoff()
   private var deviceBackoff = DeviceBackoff()
-  /// Where the last plan held room. A pod may have been parked for lack of just that.
+  /// The capacity that the last plan reserved. A pod may have been unschedulable only because of
+  /// it.
   private var assumedPods: [StoreKey: (resident: AssignedPod, node: String)] = [:]
-  /// How often a pod was put through the filters.
+  /// The number of scheduling attempts so far.
   private(set) var attempts = 0
 
-  /// More pods than this are placed in several plans, so that new ones need not wait for all.
+  /// The limit of placements per plan, so that new pods do not wait for a long backlog.
   private static let placementsMax = 1000
-  /// Asking so many nodes for their verdict takes as long as one placement.
+  /// Collecting the verdicts of this many nodes costs as much as one placement.
   private static let verdictsPerPlacement = 100
 
   init(for scheduler: Scheduler, of view: ClusterView) {
@@ -48,7 +49,7 @@ struct SchedulerIndex: ViewIndex {
     var plan = Plan(order: .independent)
     var round = SchedulingRound(view, scheduler.configuration.profiles, context)
     let (cursors, start) = (cursors(in: view), round.checkpoint)
-    // They are lent and not copied, so that the round changes them in place.
+    // The values are swapped rather than copied, so that the round mutates them in place.
     swap(&round.snapshot, &snapshot)
     swap(&round.search, &search)
     round.deviceBackoff = deviceBackoff
@@ -79,7 +80,7 @@ struct SchedulerIndex: ViewIndex {
     return cursors
   }
 
-  /// The nominated pods that get a turn, the highest priority first.
+  /// The nominated pods in active buckets, highest priority first.
   private var nominatedPods: [StoredObject] {
     let pods = queue.active.sorted().flatMap { number -> [StoredObject] in
       if case .equivalent(let signature)? = queue.buckets[number]?.name,
@@ -153,16 +154,16 @@ struct SchedulerIndex: ViewIndex {
     }
   }
 
-  /// Each collection has a watch of its own. The claims, volumes and classes that came before a
-  /// pod must be known when it is placed, and the budgets that came before its nomination must be
-  /// known when others are evicted for it.
+  /// Returns the revision that the view must reach, because each collection has its own watch. A
+  /// pod needs the claims, volumes and classes created before it, and preemption needs the budgets
+  /// created before its nomination.
   private static func revisionAwaited(for pod: StoredObject) -> Int64? {
     if pod.nominatedNode != nil { return pod.modRevision }
     return pod.hasClaims ? pod.createRevision : nil
   }
 
-  /// Room that was held, and is now neither held nor taken, is free again. A pod for which room is
-  /// newly held counts as a neighbour from now on.
+  /// Records the changes in reserved capacity. Capacity that is no longer reserved or used is free
+  /// again, and a newly assumed pod counts for inter-pod affinity.
   private mutating func updateAssumedPods(
     _ current: [SchedulingRound.AssumedPod], in view: ClusterView
   ) {

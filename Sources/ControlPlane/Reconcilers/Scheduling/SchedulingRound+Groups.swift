@@ -1,15 +1,15 @@
 import Objects
 import ReconcilerKit
 
-/// Pods that start together or not at all.
+/// Gang scheduling: pods that are scheduled together or not at all.
 extension SchedulingRound {
   enum GroupPlacement {
     case steps([Step])
     case unschedulable(SchedulingVerdict)
   }
 
-  /// Places the waiting pods of a group. None is bound before enough of them can be, and nobody is
-  /// preempted unless that makes room for enough of them.
+  /// Schedules the waiting pods of a group. No pod is bound until enough of them can be, and
+  /// nothing is preempted unless that lets enough of them fit.
   mutating func schedule(_ pods: [StoredObject], of group: PodGroup) -> GroupPlacement {
     if let validationError = group.validationError {
       return .unschedulable(groupVerdict(validationError))
@@ -30,7 +30,8 @@ extension SchedulingRound {
         failedSignatures[signature].map(Placement.unschedulable) ?? schedule(pod, as: signature)
       if case .unschedulable(let verdict) = placement {
         (failure, failedSignatures[signature]) = (failure ?? verdict, verdict)
-        // Its line may stay active for long, and the room must not be kept for it meanwhile.
+        // Its bucket may stay active for long, so the nomination is cleared to release the
+        // capacity.
         let report = UnschedulableReport(pod: pod, verdict: verdict, now: context.now)
         if pod.nominatedNode != nil, let step = report.step { reportSteps.append(step) }
       } else {

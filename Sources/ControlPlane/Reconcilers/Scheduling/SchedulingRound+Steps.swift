@@ -1,10 +1,10 @@
 import Objects
 import ReconcilerKit
 
-/// Turns a placement into the writes that carry it out.
+/// Converts a placement into writes.
 extension SchedulingRound {
-  /// A pod that preempts is first nominated, and its victims go in a later plan. So the room is
-  /// promised before it is made, also to the scheduler that comes after this one.
+  /// A preempting pod is nominated first, and its victims are evicted in a later plan. The capacity
+  /// is thus reserved before it is freed, even across a scheduler failover.
   mutating func steps(for pod: StoredObject, _ placement: Placement) -> [Step] {
     switch placement {
     case .node(let nodeIndex, let guards):

@@ -2,13 +2,15 @@ import Base
 import Objects
 import ReconcilerKit
 
-/// One plan's placements. Each holds room in the snapshot, so that it counts for the next.
+/// The placements of one plan. Each reserves capacity in the snapshot, so that it counts for the
+/// next.
 struct SchedulingRound {
   var snapshot = SchedulerSnapshot()
   var search = NodeSearch()
   var deviceBackoff = DeviceBackoff()
   private(set) var assumedPods: [AssumedPod] = []
-  /// The nominated pods whose turn is yet to come, and whose room is kept meanwhile.
+  /// The node index of each nominated pod that has not been scheduled yet, and whose capacity is
+  /// reserved until then.
   private var reservations: [StoreKey: Int] = [:]
   private let view: ClusterView
   private let profiles: [String: SchedulerProfile]
@@ -18,10 +20,11 @@ struct SchedulingRound {
   var budgets: DisruptionBudgetTracker
   /// The victims that this plan has chosen.
   private var victims: Set<StoreKey> = []
-  /// Pods alike mostly come in a row, and then need not count their neighbours anew.
+  /// The topology counts of the last signature. Equivalent pods are usually consecutive, and reuse
+  /// them.
   private var last: (applicant: PodSignature, around: TopologyCounts)?
 
-  /// Room that is held for a pod which is not bound yet.
+  /// A pod that is not bound yet, but has capacity reserved on a node.
   struct AssumedPod {
     let assigned: AssignedPod
     let nodeIndex: Int
@@ -29,14 +32,14 @@ struct SchedulingRound {
 
   enum Placement {
     case node(Int, guards: [Guard])
-    /// The pod is placed again after these writes of its claims.
+    /// The pod is scheduled again after these writes to its claims.
     case awaitsClaims([Step])
-    /// The verdict is nil where the pod is nominated for that node already.
+    /// The verdict is nil if the pod is already nominated for that node.
     case preempting(Preemption.Choice, SchedulingVerdict?)
     case unschedulable(SchedulingVerdict)
   }
 
-  /// All that `undo` needs to take placements back.
+  /// The state that `undo` restores.
   struct Checkpoint {
     fileprivate let assumedPods: Int
     fileprivate let volumes: VolumeBindingTracker
@@ -67,8 +70,8 @@ struct SchedulingRound {
     (budgets, victims, last) = (checkpoint.budgets, checkpoint.victims, nil)
   }
 
-  /// Keeps a nominated pod's room until its own turn, so that no pod before it takes the room that
-  /// was made for it. It would have to preempt a second time.
+  /// Reserves a nominated pod's capacity until it is scheduled. Otherwise an earlier pod could use
+  /// the freed capacity, and force a second preemption.
   mutating func reserve(for pod: StoredObject) {
     guard let nodeIndex = pod.nominatedNode.flatMap({ snapshot.nodeIndexes[$0] }) else { return }
     snapshot.add(AssignedPod(pod, state: .nominated), at: nodeIndex)
@@ -81,7 +84,8 @@ struct SchedulingRound {
     last = nil
   }
 
-  /// Filters, scores, and draws among the best; or else looks for victims.
+  /// Filters and scores the nodes, and picks randomly among the best. If none is feasible, tries
+  /// preemption.
   mutating func schedule(_ pod: StoredObject, as signature: PodSignature) -> Placement {
     view.beginProcessing(.key(pod.key))
     endReservation(of: pod.key)

@@ -2,9 +2,10 @@ import Base
 import JSON
 import Objects
 
-/// Why a pod fits nowhere: what each node said, as people read it. Made once for all pods alike.
+/// The user-facing explanation of why a pod is unschedulable, with each node's reason. Built once
+/// for all equivalent pods.
 struct SchedulingVerdict: Equatable {
-  /// How many nodes gave each reason, as Kubernetes words it (scheduler framework FitError).
+  /// The number of nodes for each reason, in Kubernetes' format (scheduler framework FitError).
   private(set) var message: String
   /// `{"nodes":{"n1":"NodeResourcesFit: Insufficient cpu"},"more":7}`
   let json: String
@@ -12,11 +13,11 @@ struct SchedulingVerdict: Equatable {
 
   private struct NodeResult {
     let node: String
-    /// Those of the first filter that refused.
+    /// The failures of the first filter that rejected the node.
     let failures: [FilterFailure]
   }
 
-  /// So many nodes are listed one by one; the annotation must stay small.
+  /// The maximum number of nodes listed, to keep the annotation small.
   static let listedMax = 50
 
   /// The reason why no lower-priority pod is preempted.
@@ -26,7 +27,7 @@ struct SchedulingVerdict: Equatable {
     case budget = "a PodDisruptionBudget protects the lower-priority pods"
   }
 
-  /// Asks every node.
+  /// Runs the filters on every node.
   init(_ filters: NodeFilters, _ snapshot: SchedulerSnapshot, preemption: PreemptionFailure? = nil)
   {
     let pinned = filters.requirements.pinnedNode.flatMap { snapshot.nodeIndexes[$0] }
@@ -41,7 +42,7 @@ struct SchedulingVerdict: Equatable {
     json = JSONValue.object(Self.listing(results.sorted { $0.node < $1.node })).text()
   }
 
-  /// For a pod that no node was asked about, because the obstacle is the same for all.
+  /// Creates a verdict for a reason that applies to all nodes.
   init(_ reason: String, by plugin: String, nodes: Int) {
     message = "0/\(nodes) nodes are available: \(reason)."
     json = (["all": .string("\(plugin): \(reason)")] as JSONValue).text()
@@ -53,7 +54,7 @@ struct SchedulingVerdict: Equatable {
     return verdict
   }
 
-  /// Tells whether another message gives the same reasons, whatever its counts.
+  /// Returns whether another message has the same reasons, ignoring the counts.
   func hasReasons(of other: String) -> Bool {
     func tokens(_ text: String) -> [Substring] {
       text.split { " ,.".contains($0) }.filter { !$0.allSatisfy { $0.isNumber || $0 == "/" } }

@@ -3,38 +3,38 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Tells a pod that fits nowhere why: its condition PodScheduled, with an event for each change of
-/// reason, and what each node said as an annotation.
+/// Reports why a pod is unschedulable: in its PodScheduled condition, with an Event for each change
+/// of reason, and in an annotation with each node's reason.
 ///
-/// The verdicts change whenever any node does; they are written at most every `interval`, so that
-/// many waiting pods do not keep the store busy.
+/// The verdicts change whenever any node does, so they are written at most once per `interval`, to
+/// limit the load from many pending pods.
 struct UnschedulableReport {
   let pod: StoredObject
   let verdict: SchedulingVerdict
-  /// The node on which room is being made for the pod.
+  /// The node on which pods are being preempted for this pod.
   var nominatedNode: String?
   let now: WallTime
 
   static let interval = Duration.seconds(10)
 
-  /// The next thing to write; nil if all is told. Metadata and status are written one by one: a
-  /// transaction writes an object once.
+  /// The next write, or nil if there is none yet. Metadata and status are written separately,
+  /// because a transaction writes an object only once.
   var step: Step? {
     if !hasCondition { return conditionStep }
     if hasVerdicts { return hasMessage ? nil : conditionStep }
     return delay == nil ? annotationStep : nil
   }
 
-  /// After this time there may be something to write although nothing changes.
+  /// The time until the annotation may be updated, if it is rate-limited.
   var delay: Duration? {
     guard hasCondition, !hasVerdicts, let writtenAt else { return nil }
     let (age, overflow) = now.milliseconds.subtractingReportingOverflow(writtenAt.milliseconds)
-    // A time ahead of this clock's counts as one long past.
+    // A time in the future counts as long ago.
     guard !overflow, age >= 0, age < Self.interval.milliseconds else { return nil }
     return Self.interval - .milliseconds(age)
   }
 
-  // MARK: - The condition
+  // MARK: - Condition
 
   private var condition: Condition? { CoreV1.Pod(pod).status.conditions["PodScheduled"] }
 
@@ -56,16 +56,17 @@ struct UnschedulableReport {
     return Step([.updateStatus(from: pod, to: changed.json)], event: hasNewReasons ? event : nil)
   }
 
-  // MARK: - The annotation
+  // MARK: - Annotation
 
   private var storedAnnotation: String { pod.meta.annotations[Scheduler.verdictsAnnotation] ?? "" }
 
-  /// The verdicts with the time that they were written at in front.
+  /// The verdicts, prefixed with the current time.
   private var newAnnotation: String {
     "{\"time\":\"\(now.rfc3339)\",\(verdict.json.dropFirst())"
   }
 
-  /// All but the time is compared, as text: it was written just so.
+  /// Whether the stored annotation has the current verdicts. Compares the text, except for the
+  /// time.
   private var hasVerdicts: Bool {
     let known = storedAnnotation.utf8
     let expected = verdict.json.utf8.dropFirst()
@@ -74,7 +75,7 @@ struct UnschedulableReport {
   }
 
   private var writtenAt: WallTime? {
-    // A missing or foreign note is rewritten now.
+    // A missing or invalid annotation is rewritten immediately.
     try? JSONValue(parsing: Bytes(storedAnnotation))["time"]?.string.flatMap(
       WallTime.init(rfc3339:))
   }

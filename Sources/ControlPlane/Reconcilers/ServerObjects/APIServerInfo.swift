@@ -1,14 +1,15 @@
-/// What whoever starts the controller manager knows of the API servers, and tells the cluster.
+/// The information about the API servers that the controller manager publishes to the cluster.
 public struct APIServerInfo: Equatable, Sendable {
-  /// PEM of whoever vouches for them; empty: not known.
+  /// The PEM CA bundle that signs their serving certificates. Empty if unknown.
   public var rootCertificates = ""
-  /// PEM of whoever vouches for their clients; empty: not known.
+  /// The PEM CA bundle that signs their clients' certificates. Empty if unknown.
   public var clientCertificates = ""
-  /// These authorities, in PEM, vouch for the API servers towards the servers of extension APIs.
+  /// The PEM CA bundle that signs the certificates with which they authenticate to extension API
+  /// servers.
   public var proxyCertificates = ""
-  /// The API servers have one of these common names there. If it is empty, any name counts.
+  /// The allowed common names of those certificates. If empty, any name is allowed.
   public var proxyNames: [String] = []
-  /// Where each of them serves.
+  /// The address of each API server.
   public var endpoints: [Endpoint] = []
 
   public struct Endpoint: Hashable, Sendable {

@@ -2,9 +2,9 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Says which groups and versions the API servers serve themselves, each time that it begins to act
-/// (kube-apiserver's autoregistration: what somebody deletes or changes is made right by the next
-/// start). Services of others are left alone.
+/// Registers an APIService for each built-in group and version whenever it becomes active. As with
+/// kube-apiserver's autoregistration, deletions and changes are reverted at the next start. Other
+/// APIServices are not modified.
 public struct APIServiceReconciler: Reconciler {
   public let name = "apiservice-registration"
   public let electsLeader = true
@@ -12,8 +12,8 @@ public struct APIServiceReconciler: Reconciler {
 
   static let label = "kube-aggregator.kubernetes.io/automanaged"
 
-  /// Version, group, priority of the group and of the version, as Kubernetes has them: higher
-  /// ones are preferred by clients that are told no group.
+  /// The version, group, group priority and version priority, as in Kubernetes. Clients prefer
+  /// higher priorities if no group is specified.
   private static let rows: [(version: String, group: String, of: Int64, own: Int64)] = [
     ("v1", "", 18000, 1), ("v1", "admissionregistration.k8s.io", 16700, 15),
     ("v1", "apiextensions.k8s.io", 16700, 15), ("v1", "apps", 17800, 15),
@@ -29,7 +29,7 @@ public struct APIServiceReconciler: Reconciler {
     ("v1beta1", "metrics.k8s.io", 100, 100),
   ]
 
-  /// The objects, in the order of their rows.
+  /// The APIService objects, in the order of `rows`.
   static let objects: [(key: ObjectKey, object: JSONObject)] = rows.map { row in
     let name = "\(row.version).\(row.group)"
     var service = APIRegistrationV1.APIService.empty
@@ -56,7 +56,8 @@ public struct APIServiceReconciler: Reconciler {
     guard key == .everything else { return .nothing }
     let intents = Self.objects.compactMap { key, desired -> Intent? in
       guard let old = view[key] else { return .create(.apiService, desired) }
-      // Without the label it is somebody's own. `kubectl apply` adds a Service and keeps the label.
+      // An APIService without the label is user-managed. `kubectl apply` adds a Service and keeps
+      // the label.
       var updated = APIRegistrationV1.APIService(old)
       let spec = APIRegistrationV1.APIService(desired).spec
       guard old.meta.labels[Self.label] != nil, updated.spec.service == nil,

@@ -3,10 +3,10 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Keeps the ConfigMap `extension-apiserver-authentication`, by which API servers of others know
-/// whose client certificates are good (kube-apiserver's cluster-authentication-trust controller).
+/// Maintains the ConfigMap `extension-apiserver-authentication`, from which extension API servers
+/// learn which client CAs to trust (kube-apiserver's cluster-authentication-trust controller).
 ///
-/// It also says by which certificate and which fields the API servers pass a user's request on.
+/// It also lists the certificate and the headers with which the API servers forward user requests.
 public struct AuthenticationTrustReconciler: Reconciler {
   public let name = "cluster-authentication"
   public let electsLeader = true
@@ -16,7 +16,7 @@ public struct AuthenticationTrustReconciler: Reconciler {
     .configMap, namespace: "kube-system", name: "extension-apiserver-authentication")
   private let info: APIServerInfo
 
-  /// Nothing is published of an authority that the facts do not have.
+  /// CAs that are missing from `info` are not published.
   public init(_ info: APIServerInfo) {
     self.info = info
   }
@@ -44,7 +44,7 @@ public struct AuthenticationTrustReconciler: Reconciler {
     ])
   }
 
-  /// What others have added is good too, and stays.
+  /// Returns the data with the missing entries added. Entries that others added are preserved.
   private func merged(_ current: StringMap) -> StringMap {
     var data = current
     Self.add(certificates: info.clientCertificates, to: &data["client-ca-file"])
@@ -67,7 +67,7 @@ public struct AuthenticationTrustReconciler: Reconciler {
     field = current + separator + certificates
   }
 
-  /// The field holds a list as a text of JSON. Anything else in it is replaced.
+  /// Adds values to a field that holds a JSON list. Any other content is replaced.
   private static func add(values: [String], to field: inout String?) {
     let current = try? JSONValue(parsing: Bytes(field ?? "")).array?.compactMap(\.string)
     let missing = values.filter { current?.contains($0) != true }

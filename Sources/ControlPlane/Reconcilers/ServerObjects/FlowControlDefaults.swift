@@ -2,16 +2,15 @@ import Base
 import JSON
 import Objects
 
-/// The priority levels and flow schemas that every cluster begins with, read from
-/// `flowControlText`.
+/// The default priority levels and flow schemas of every cluster, parsed from `flowControlText`.
 struct FlowControlDefaults: Sendable {
-  /// Levels first: schemas name them.
+  /// The priority levels come first, because flow schemas refer to them.
   let objects: [(key: ObjectKey, object: JSONObject)]
   private let byKey: [ObjectKey: JSONObject]
 
   static let kubernetes = FlowControlDefaults()
 
-  /// `false`: the object is left as somebody has made it.
+  /// If this annotation is `false`, the object is not reset to its default.
   static let autoupdateAnnotation = "apf.kubernetes.io/autoupdate-spec"
 
   subscript(key: ObjectKey) -> JSONObject? { byKey[key] }
@@ -85,7 +84,7 @@ struct FlowControlDefaults: Sendable {
     return object(tokens[1], spec)
   }
 
-  /// One line of the schema's only rule.
+  /// Adds one line to the schema's only rule.
   private static func add(_ tokens: [String], to spec: inout JSONObject) {
     var rule = spec["rules"]?[0]?.object ?? JSONObject()
     func strings(_ token: String) -> JSONValue {

@@ -2,17 +2,17 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Keeps the priority levels and flow schemas that every cluster begins with, and says of each
-/// schema whether its level is there (kube-apiserver's priority-and-fairness-config-producer and
+/// Maintains the default priority levels and flow schemas, and reports in each schema's status
+/// whether its priority level exists (kube-apiserver's priority-and-fairness-config-producer and
 /// -consumer).
 ///
-/// The API servers share their seats and their time by these objects.
+/// The API servers use these objects to divide their concurrency among requests.
 public struct FlowControlReconciler: Reconciler {
   public let name = "flow-control"
   public let electsLeader = true
   public let collections: [Collection] = [.objects(.flowSchema), .objects(.priorityLevel)]
 
-  /// Their specs are nobody's to change: without them some requests would belong nowhere.
+  /// The objects whose specs cannot be overridden, because some requests would then match nothing.
   private static let mandatory: Set<String> = ["catch-all", "exempt"]
 
   public init() {}
@@ -21,7 +21,7 @@ public struct FlowControlReconciler: Reconciler {
     -> [WorkKey]
   {
     guard let key = (new ?? old)?.objectKey else { return [] }
-    // A level that comes or goes is news for the schemas that name it.
+    // The creation or deletion of a level affects the schemas that refer to it.
     guard key.kind == .priorityLevel, old == nil || new == nil else { return [.object(key)] }
     let schemas = view.objects(.flowSchema).filter { Self.level(of: $0) == key.name }
     return [.object(key)] + schemas.map { .key($0.key) }
@@ -46,12 +46,13 @@ public struct FlowControlReconciler: Reconciler {
     }
   }
 
-  /// Nil for an object that is as it should be, or as somebody wants it.
+  /// Returns the step that restores the default spec, or nil if the object is up to date or has
+  /// opted out.
   private static func restoreStep(of existing: StoredObject, to desired: JSONObject) -> Step? {
     let isAutoUpdated: Bool
     switch existing.meta.annotations[FlowControlDefaults.autoupdateAnnotation] {
     case "true": isAutoUpdated = true
-    // Never changed since it was made.
+    // The object has not been changed since its creation.
     case nil: isAutoUpdated = existing.meta.generation <= 1
     default: isAutoUpdated = mandatory.contains(existing.meta.name)
     }

@@ -1,5 +1,4 @@
-/// The priority levels and flow schemas that every cluster begins with, as Kubernetes has
-/// them. Lines:
+/// The default priority levels and flow schemas, as in Kubernetes. The line formats are:
 ///
 ///     level NAME TYPE SHARES LENDABLE-PERCENT [QUEUES HAND-SIZE QUEUE-LENGTH]
 ///     flow NAME LEVEL PRECEDENCE [DISTINGUISHER]
@@ -7,8 +6,8 @@
 ///      VERBS GROUPS RESOURCES [everywhere]
 ///      VERBS at PATHS
 ///
-/// A level without queues rejects what is too much. `core` is the group without a name;
-/// `everywhere`: not only in namespaces.
+/// A level without queues rejects excess requests. `core` is the core API group. `everywhere`
+/// includes cluster-scoped resources.
 let flowControlText: StaticString = """
   level catch-all Limited 5 0
   level exempt Exempt 0 0

@@ -1,6 +1,6 @@
 import Objects
 
-/// Kinds that only the objects of this folder need.
+/// The kinds that only the reconcilers in this directory need.
 extension Kind {
   static let apiService = builtIn(name: "apiservices")
   static let flowSchema = builtIn(name: "flowschemas")

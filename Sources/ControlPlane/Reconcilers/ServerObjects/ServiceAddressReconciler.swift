@@ -4,13 +4,12 @@ public import Objects
 public import ReconcilerKit
 public import Registry
 
-/// Shows where Services' addresses come from and who has which: the ServiceCIDR `kubernetes`, and
-/// an IPAddress for each address that is taken (kube-apiserver's ipallocator and its controller of
-/// the default ServiceCIDR).
+/// Publishes Service address allocations: the ServiceCIDR `kubernetes`, and an IPAddress for each
+/// allocated address (kube-apiserver's ipallocator and its controller of the default ServiceCIDR).
 ///
-/// An address is taken by the key below `/allocations/` that the Service's own transaction writes:
-/// the IPAddresses follow it, and decide nothing. An IPv6 range in the ServiceCIDR is what lets
-/// Services have that family.
+/// An address is allocated by the key under `/allocations/` that the Service's own transaction
+/// writes. The IPAddress objects only mirror those keys. An IPv6 range in the ServiceCIDR enables
+/// that family for Services.
 public struct ServiceAddressReconciler: Reconciler {
   public let name = "service-address"
   public let electsLeader = true
@@ -24,7 +23,7 @@ public struct ServiceAddressReconciler: Reconciler {
   static let range = ServiceRanges.published
   private let networks: [String]
 
-  /// The IPv4 range must be the one that the writers of Services have.
+  /// The IPv4 range must match the one used to allocate Service addresses.
   public init(ranges: ServiceRanges = ServiceRanges()) {
     networks = ranges.networks.map(\.description)
   }
@@ -84,7 +83,7 @@ public struct ServiceAddressReconciler: Reconciler {
     return view[service] == nil && !view.isUnreadable(service) ? service : nil
   }
 
-  // MARK: - The range
+  // MARK: - ServiceCIDR
 
   private func syncServiceCIDR(in view: ClusterView, _ context: PlanContext) -> Plan {
     guard let existing = view[Self.range] else {
@@ -95,7 +94,7 @@ public struct ServiceAddressReconciler: Reconciler {
     }
     guard !existing.meta.isBeingDeleted else { return .nothing }
     var updated = NetworkingV1.ServiceCIDR(existing)
-    // The API lets a second range be added, but none be changed or removed.
+    // The API allows adding a second range, but not changing or removing one.
     let listed = updated.spec.cidrs
     if !listed.isEmpty, listed.count < networks.count {
       updated.spec.cidrs += networks.dropFirst(listed.count)
@@ -107,13 +106,13 @@ public struct ServiceAddressReconciler: Reconciler {
     return Plan([Step([.updateStatus(from: existing, to: updated.json)])])
   }
 
-  // MARK: - One address
+  // MARK: - IPAddress
 
   private static func syncIPAddress(_ key: ObjectKey, in view: ClusterView) -> Plan {
     let allocation = StoreKey.allocation(.clusterAddress, name: key.name)
     let existing = view[key]
     guard let allocated = view[allocation] else {
-      // Others' are theirs.
+      // IPAddresses of other managers are not deleted.
       guard let existing, existing.meta.labels[managerLabel] == manager,
         !existing.meta.isBeingDeleted
       else { return .nothing }

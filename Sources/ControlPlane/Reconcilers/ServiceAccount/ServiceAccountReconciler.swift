@@ -2,7 +2,7 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Keeps a service account `default` in every namespace, for pods that name none
+/// Maintains the service account `default` in every namespace, for pods that specify none
 /// (kube-controller-manager's serviceaccount controller).
 public struct ServiceAccountReconciler: Reconciler {
   public let name = "serviceaccount"
@@ -27,8 +27,8 @@ public struct ServiceAccountReconciler: Reconciler {
   }
 }
 
-/// Keeps the ConfigMap `kube-root-ca.crt` in every namespace, by which pods know the API server
-/// (kube-controller-manager's root-ca-certificate-publisher).
+/// Maintains the ConfigMap `kube-root-ca.crt` in every namespace, with which pods verify the API
+/// server (kube-controller-manager's root-ca-certificate-publisher).
 public struct RootCertificatePublisher: Reconciler {
   public let name = "root-ca-certificate-publisher"
   public let electsLeader = true
@@ -42,8 +42,7 @@ public struct RootCertificatePublisher: Reconciler {
     + "guaranteed across distributions of Kubernetes clusters."
   private let certificates: String
 
-  /// PEM of whoever vouches for the API servers; empty where nobody has said it: then nothing is
-  /// published.
+  /// `certificates` is the PEM CA bundle of the API servers. If it is empty, nothing is published.
   public init(certificates: String) {
     self.certificates = certificates
   }
@@ -75,9 +74,9 @@ public struct RootCertificatePublisher: Reconciler {
   }
 }
 
-/// What every namespace holds one of.
+/// Shared logic for objects that every namespace must have.
 private enum PerNamespaceObject {
-  /// The namespace, where it or the object in it has changed.
+  /// Returns the key of the namespace if it, or the named object in it, has changed.
   static func keys(
     of kind: Kind, named name: String, old: StoredObject?, new: StoredObject?
   ) -> [WorkKey] {
@@ -87,7 +86,7 @@ private enum PerNamespaceObject {
     return [.object(ObjectKey(.namespace, name: key.namespace))]
   }
 
-  /// The name of a namespace that is not being deleted.
+  /// Returns the name of the key's namespace, unless it is missing or being deleted.
   static func activeNamespace(_ key: WorkKey, in view: ClusterView) -> String? {
     guard case .key(.object(let key)) = key, key.kind == .namespace, let namespace = view[key],
       !namespace.meta.isBeingDeleted

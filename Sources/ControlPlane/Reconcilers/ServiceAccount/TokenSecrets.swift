@@ -29,7 +29,7 @@ public struct TokenSecrets: Reconciler {
     -> [WorkKey]
   {
     guard let object = new ?? old, let key = object.objectKey, key.kind != .event else { return [] }
-    // An account does not affect its Secrets by changing.
+    // An update of a service account does not affect its Secrets.
     if key.kind == .serviceAccount, old?.meta.uid == new?.meta.uid { return [] }
     let secrets = key.kind == .secret ? [object] : view.members(of: .tokenSecrets(account: key))
     return secrets.filter { CoreV1.Secret($0).type == SecretTokenClaims.secretType }.map {

@@ -3,10 +3,10 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Makes the claims of a StatefulSet and applies its `persistentVolumeClaimRetentionPolicy`.
+/// Creates the claims of a StatefulSet and applies its `persistentVolumeClaimRetentionPolicy`.
 ///
-/// No claim is deleted here. One that is to go gets the set or its pod as owner, and the garbage
-/// collector removes it after that owner.
+/// Claims are not deleted directly. A claim to be deleted gets the set or its pod as its owner, and
+/// the garbage collector deletes it after that owner.
 struct StatefulClaims {
   private let members: StatefulMembers
   private let view: ClusterView
@@ -25,7 +25,7 @@ struct StatefulClaims {
     deletesWhenScaled = policy?.whenScaled == "Delete"
   }
 
-  /// Returns the claims for a new pod, or nil while one is missing or about to vanish.
+  /// Returns the claims for a new pod, or nil while one is missing or about to be deleted.
   func usable(by identity: StatefulIdentity) -> [StoredObject]? {
     let claims = templates.compactMap { claim(from: $0, of: identity) }.filter { claim in
       !claim.meta.isBeingDeleted
@@ -45,7 +45,8 @@ struct StatefulClaims {
       claim.metadata.name = name
       claim.metadata.namespace = statefulSet.meta.namespace
       claim.metadata.labels.merge(members.spec.selector?.matchLabels.dictionary ?? [:])
-      // An operator may name itself in the template, and a claim has one controller at most.
+      // An operator may set itself as the controller in the template, and a claim can have only
+      // one.
       let hasNoController = !template.metadata.ownerReferences.contains { $0.controller == true }
       if deletesWithSet, hasNoController, let owner = reference(to: statefulSet) {
         claim.json = claim.json.adding(owner: owner)
@@ -58,8 +59,8 @@ struct StatefulClaims {
     }
   }
 
-  /// Gives the claims the owner that the policy asks for. This includes the set's claims that have
-  /// no pod, so that a change to `Retain` saves them too.
+  /// Sets the claims' owners according to the policy. This includes the set's claims without a pod,
+  /// so that a change to `Retain` also protects them.
   func ownerChanges() -> [Step] {
     guard !templates.isEmpty else { return [] }
     let owned = ControllerRefManager.controlled(.persistentVolumeClaim, by: statefulSet, in: view)
@@ -78,7 +79,7 @@ struct StatefulClaims {
     if deletesWhenScaled, !members.desiredOrdinals.contains(identity.ordinal) {
       owner = members.pods[identity.ordinal]?.object ?? owner
     }
-    // A claim that something else controls is not for this set to dispose of.
+    // A claim with another controller must not be deleted with this set.
     if let controller = claim.meta.controller, !isOwn(controller, identity) { owner = nil }
     let desired = owner.flatMap(reference)
     let current = claim.meta.owners.filter { isOwn($0, identity) }

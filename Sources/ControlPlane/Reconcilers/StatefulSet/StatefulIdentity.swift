@@ -3,7 +3,7 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Everything that stays the same when the pod of one ordinal is replaced.
+/// The stable identity of a StatefulSet ordinal: its pod name, labels and claim names.
 struct StatefulIdentity {
   let set: StoredObject
   let ordinal: Int64
@@ -19,7 +19,7 @@ struct StatefulIdentity {
     "\(template.metadata.name)-\(podName)"
   }
 
-  /// Returns the pod in a revision. Its claims displace the template's volumes of the same name.
+  /// Returns the pod for a revision. Its claims replace the template's volumes of the same name.
   func pod(of revision: ControllerRevision) -> CoreV1.Pod {
     var labels = labels
     labels[ControllerRevision.podLabel] = revision.label
@@ -53,7 +53,7 @@ struct OrdinalName {
   let stem: String
   let ordinal: Int64
 
-  /// Fails for `web-01` too, so that each ordinal has one name.
+  /// Returns nil for a non-canonical ordinal such as `web-01`, so that each ordinal has one name.
   init?(_ name: String) {
     guard let dash = name.lastIndex(of: "-") else { return nil }
     let digits = name[dash...].dropFirst()

@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// The pods of a StatefulSet by their ordinals, beside the ordinals and revisions that it wants.
+/// The pods of a StatefulSet by ordinal, with its desired ordinals and revisions.
 struct StatefulMembers {
   let set: SetSnapshot
   let spec: AppsV1.StatefulSetSpec
@@ -39,11 +39,11 @@ struct StatefulMembers {
     StatefulIdentity(set: set.object, ordinal: ordinal)
   }
 
-  /// Returns the ordinals whose pod was never ready in a broken revision that is wanted no longer.
-  /// Kubernetes waits for such a pod forever (kubernetes/kubernetes#67250).
+  /// Returns the ordinals whose pod has never been ready and belongs to a broken, outdated
+  /// revision. Kubernetes waits for such a pod forever (kubernetes/kubernetes#67250).
   ///
   /// A revision counts as broken if its rollout was abandoned, or if none of its pods was ever
-  /// ready. A pod that is merely slow to start in a proven revision is thus left alone.
+  /// ready. A pod that merely starts slowly in a working revision is thus not replaced.
   func stuckOrdinals() -> Set<Int64> {
     guard rollingUpdate != nil else { return [] }
     let candidates = pods.filter {
@@ -76,7 +76,7 @@ struct StatefulMembers {
 }
 
 extension SetPod {
-  /// The condition Ready is false and has not changed since the node took the pod.
+  /// Whether the Ready condition has been false since the pod started.
   fileprivate var wasNeverReady: Bool {
     guard let info = object.pod, !info.isReady else { return false }
     guard let changed = info.readySince else { return true }

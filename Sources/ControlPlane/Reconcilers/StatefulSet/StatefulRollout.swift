@@ -2,12 +2,12 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Decides which pods of a StatefulSet come and go next.
+/// Decides which pods of a StatefulSet to create and delete next.
 ///
-///     fill the ordinals upwards --> remove surplus pods downwards --> update downwards
+///     create missing pods upward --> delete excess pods downward --> update downward
 ///
-/// With `OrderedReady`, the first pod that is not healthy holds up everything after it. With
-/// `Parallel`, only the update waits.
+/// With `OrderedReady`, the first unhealthy pod blocks all later work. With `Parallel`, only the
+/// update waits.
 struct StatefulRollout {
   var isOrdered: Bool
   private let members: StatefulMembers
@@ -19,8 +19,8 @@ struct StatefulRollout {
   /// The ordinals whose pod this plan deletes.
   private var deleted: Set<Int64> = []
 
-  /// An ended pod is replaced at this age at the earliest, so that a node which refuses the pod
-  /// again and again does not keep the store busy.
+  /// The minimum age at which a terminal pod is replaced, so that a node that keeps rejecting the
+  /// pod does not overload the store.
   private static let replacementAgeMin = Duration.seconds(1)
 
   init(_ members: StatefulMembers, in view: ClusterView) {
@@ -34,7 +34,7 @@ struct StatefulRollout {
   mutating func decide() -> SetDecision {
     decision.status = members.status
     let pods = members.descending
-    // Claims must have the right owner before their pod goes.
+    // Claims must have the right owner before their pod is deleted.
     decision.steps =
       claims.ownerChanges()
       + pods.compactMap { members.identity($0.ordinal).relabel($0.pod.object) }
@@ -82,12 +82,13 @@ struct StatefulRollout {
     } else if stuck.contains(ordinal) {
       delete(pod, at: ordinal)
     } else if pod.object.pod?.phase == .pending, !pod.isTerminating {
-      // A claim may have been deleted before the pod came to a node.
+      // A claim may have been deleted before the pod was scheduled.
       decision.steps += claims.createSteps(for: members.identity(ordinal))
     }
   }
 
-  /// In order, a pod that is not healthy goes only if no other one is in trouble.
+  /// Deletes excess pods. In ordered mode, an unhealthy pod is deleted only if all other excess
+  /// pods are healthy.
   private mutating func remove(_ surplus: [(ordinal: Int64, pod: SetPod)]) {
     for (ordinal, pod) in isOrdered ? surplus.prefix(1) : surplus[...] {
       let cannotRecover = pod.isTerminal || stuck.contains(ordinal)
@@ -99,8 +100,8 @@ struct StatefulRollout {
     }
   }
 
-  /// A pod's turn has come when fewer than `maxUnavailable` ordinals above it are down. Where that
-  /// field is given, a healthy pod also waits while so many are down in the whole set.
+  /// Updates a pod when fewer than `maxUnavailable` higher ordinals are unavailable. If that field
+  /// is set, a healthy pod also waits while that many are unavailable in the whole set.
   private mutating func update(_ replicas: [(ordinal: Int64, pod: SetPod)], unhealthy: Int) {
     guard let rolling = members.rollingUpdate else { return }
     let given = rolling.maxUnavailable?.scaled(

@@ -3,11 +3,11 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Keeps one pod with a stable name and stable claims for each ordinal of a StatefulSet.
+/// Maintains one pod with a stable name and stable claims for each ordinal of a StatefulSet.
 ///
-/// No ordinal runs twice, because its pod has one key in the store and is never deleted by force
-/// here. The key is free again only when the node has reported the pod's end, or when somebody
-/// has vouched that the node is off.
+/// An ordinal never runs twice, because its pod has one key in the store and is never force-deleted
+/// here. The key is released only after the node has reported the pod's termination, or an
+/// administrator has confirmed that the node is down.
 struct StatefulSetReconciler: SetController {
   let name = "statefulset"
   let kind = Kind.statefulSet

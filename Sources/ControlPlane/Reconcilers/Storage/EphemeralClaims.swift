@@ -3,7 +3,8 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Makes a claim for each `ephemeral` volume of a pod. The pod owns it, and so takes it along.
+/// Creates a claim for each `ephemeral` volume of a pod. The pod owns the claim, so it is deleted
+/// with the pod.
 public struct EphemeralClaims: Reconciler {
   public let name = "ephemeral-volume"
   public let eventSource = "ephemeral_volume"
@@ -51,7 +52,7 @@ public struct EphemeralClaims: Reconciler {
   }
 }
 
-/// A volume of a pod that comes with the template of its own claim.
+/// A pod volume that has a template for its own claim.
 struct EphemeralVolume {
   let name: String
   let claim: ObjectKey

@@ -3,7 +3,7 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// A PersistentVolume, as the reconcilers of storage and the scheduler read it.
+/// A PersistentVolume, with the fields that the storage reconcilers and the scheduler need.
 struct PersistentVolume {
   let object: StoredObject
   let name: String
@@ -12,7 +12,7 @@ struct PersistentVolume {
   /// Nil if every node can reach the volume.
   private let nodes: [NodeTerm]?
 
-  /// Marks a claim or a volume whose partner the cluster chose, and not a user.
+  /// Marks a claim or volume whose binding was chosen by the controller, not by a user.
   static let boundByControllerAnnotation = "pv.kubernetes.io/bound-by-controller"
   static let provisionerAnnotation = "pv.kubernetes.io/provisioned-by"
 
@@ -26,7 +26,7 @@ struct PersistentVolume {
     nodes = spec.nodeAffinity?.required?.nodeSelectorTerms.map(NodeTerm.init)
   }
 
-  /// Returns the volumes that any claim may take.
+  /// Returns the volumes that are not reserved for any claim.
   static func free(in view: ClusterView) -> [PersistentVolume] {
     view.members(of: .freeVolumes).compactMap(PersistentVolume.init)
   }
@@ -42,12 +42,13 @@ struct PersistentVolume {
   var claimUID: String { spec.claimRef?.uid ?? "" }
   private var accessModes: [String] { spec.accessModes }
 
-  /// A claim gets the least that will do: the fewest access modes, and of those the least room.
+  /// The sort key for the best fit: the fewest access modes, then the smallest capacity.
   var fitRank: (Int, Quantity) { (accessModes.count, capacity) }
 
   func isReachable(from node: ObjectMeta) -> Bool { nodes?.contains { $0.matches(node) } ?? true }
 
-  /// A reference with another uid is to an earlier claim of that name, whose data this is.
+  /// Whether the volume is reserved for the claim. A reference with another uid belongs to an
+  /// earlier claim of that name.
   func isReserved(for claim: VolumeClaim) -> Bool {
     claimKey == claim.key && (claimUID.isEmpty || claimUID == claim.meta.uid)
   }
@@ -57,12 +58,12 @@ struct PersistentVolume {
     claimKey.flatMap { VolumeClaim(view[$0]) }.flatMap { isReserved(for: $0) ? $0 : nil }
   }
 
-  /// Makes a step depend on the claim being, or not being, as the view has it.
+  /// Returns guards that the claim is unchanged, or still absent.
   func claimGuards(in view: ClusterView) -> [Guard] {
     claimKey.map { [.unchangedOrAbsent($0, in: view)] } ?? []
   }
 
-  /// Says in Kubernetes' words why the volume is not what the claim asks for.
+  /// Returns Kubernetes' message for why the volume does not satisfy the claim, or nil if it does.
   func mismatch(with claim: VolumeClaim, ignoringClass: Bool = false) -> String? {
     if meta.isBeingDeleted { return "the volume is marked for deletion \"\(name)\"" }
     if capacity < claim.request { return "requested PV is too small" }
@@ -78,7 +79,7 @@ struct PersistentVolume {
 
   // MARK: - Writes
 
-  /// Returns the write that makes the volume the claim's; nil if it is that already.
+  /// Returns the write that reserves the volume for the claim, or nil if it is already reserved.
   func reservation(for claim: VolumeClaim) -> Intent? {
     guard isFree || claimUID != claim.meta.uid else { return nil }
     var updated = CoreV1.PersistentVolume(object)
@@ -87,7 +88,7 @@ struct PersistentVolume {
     return .update(from: object, to: updated.json)
   }
 
-  /// Returns the write that puts the volume into a phase; nil if it is in it.
+  /// Returns the write that sets the volume's phase, or nil if it is unchanged.
   func transition(to phase: String, message: String? = nil, at now: WallTime) -> Intent? {
     guard phase != self.phase else { return nil }
     var updated = CoreV1.PersistentVolume(object)

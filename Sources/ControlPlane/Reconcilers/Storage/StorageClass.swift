@@ -1,16 +1,17 @@
 import JSON
 import Objects
 
-/// A StorageClass, as the reconcilers of storage and the scheduler read it.
+/// A StorageClass, with the fields that the storage reconcilers and the scheduler need.
 struct StorageClass {
   let object: StoredObject
 
-  /// Names the class of a claim or a volume, and takes precedence over `spec.storageClassName`.
+  /// The annotation with the class of a claim or volume. It takes precedence over
+  /// `spec.storageClassName`.
   static let betaAnnotation = "volume.beta.kubernetes.io/storage-class"
 
   var fields: StorageV1.StorageClass { StorageV1.StorageClass(object) }
   var provisioner: String { fields.provisioner }
-  /// False for a class whose volumes are all created by hand.
+  /// False for a class whose volumes are all created manually.
   var provisions: Bool { provisioner != "kubernetes.io/no-provisioner" }
   var waitsForConsumer: Bool { fields.volumeBindingMode == "WaitForFirstConsumer" }
 

@@ -1,13 +1,13 @@
 public import Objects
 public import ReconcilerKit
 
-/// Lets claims and volumes go once nothing uses them (kube-controller-manager's pvc-protection and
-/// pv-protection controllers): admission gives each a finalizer, and this takes it off again.
+/// Allows claims and volumes to be deleted once they are unused, by removing the finalizer that
+/// admission adds (kube-controller-manager's pvc-protection and pv-protection controllers).
 ///
-///     claim: marked --> no pod on a node that has not ended names it --> finalizer off: gone
-///     volume: marked --> not bound to a claim --> finalizer off: gone
+///     claim:  terminating --> no scheduled, non-terminal pod uses it --> finalizer removed
+///     volume: terminating --> not bound to a claim --> finalizer removed
 ///
-/// No node starts a pod whose claim is on its way out, so that none can come to use it meanwhile.
+/// Nodes do not start pods whose claim is terminating, so no new user can appear in the meantime.
 public struct StorageProtection: Reconciler {
   public let name = "storage-protection"
   public let electsLeader = true
@@ -35,7 +35,8 @@ public struct StorageProtection: Reconciler {
     }
   }
 
-  /// A pod that has stopped and only waits for its own claim to go must not hold that claim.
+  /// Whether a pod uses a claim. A stopped pod that only waits for the deletion of its own claim
+  /// does not.
   private static func uses(_ pod: StoredObject, _ claim: StoredObject) -> Bool {
     let awaitsClaim =
       pod.meta.deletionGraceSeconds == 0 && claim.meta.controller?.uid == pod.meta.uid
@@ -54,7 +55,7 @@ public struct StorageProtection: Reconciler {
         || !view.unreadableObjects(.pod, in: key.namespace).isEmpty
       return isUsed ? .nothing : Self.removeFinalizer(object, named: Self.claimFinalizer, in: view)
     case .persistentVolume:
-      // The phase follows the binding by one write.
+      // The phase is updated one write after the binding.
       let volume = PersistentVolume(object)
       let isBound =
         volume?.phase == "Bound" || volume?.claim(in: view)?.volumeName == key.name
@@ -65,7 +66,8 @@ public struct StorageProtection: Reconciler {
     }
   }
 
-  /// Only a view that has heard of everything up to the object's mark can say that nobody uses it.
+  /// Removes a finalizer once the view has reached the object's deletion. Before that, a user of
+  /// the object may be missing from the view.
   static func removeFinalizer(
     _ object: StoredObject, named finalizer: String, in view: ClusterView
   ) -> Plan {

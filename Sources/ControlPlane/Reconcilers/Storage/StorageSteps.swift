@@ -4,7 +4,7 @@ import ReconcilerKit
 import Registry
 
 extension Plan {
-  /// Records those of the events that are not on record yet, and changes nothing else.
+  /// Returns a plan that only records those of the Events that do not exist yet.
   static func recording(_ events: [PlannedEvent], in view: ClusterView) -> Plan {
     Plan(
       events.filter { $0.isUnrecorded(in: view) }.map {
@@ -20,14 +20,14 @@ extension PlannedEvent {
 }
 
 extension Guard {
-  /// The object must be as the view has it, or absent as it is there.
+  /// Requires that the object is unchanged, or absent if it is not in the view.
   static func unchangedOrAbsent(_ key: ObjectKey, in view: ClusterView) -> Guard {
     view[key].map(Guard.unchanged) ?? .absent(.object(key))
   }
 }
 
 extension Intent {
-  /// Takes a finalizer off. An object that is being deleted goes with its last one.
+  /// Removes a finalizer. A terminating object is deleted with its last finalizer.
   static func removingFinalizer(_ object: StoredObject, named finalizer: String) -> Intent {
     var updated = AnyKind.Object(object)
     updated.metadata.finalizers.removeAll { $0 == finalizer }

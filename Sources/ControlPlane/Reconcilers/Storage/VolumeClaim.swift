@@ -3,13 +3,13 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// A PersistentVolumeClaim, as the reconcilers of storage and the scheduler read it.
+/// A PersistentVolumeClaim, with the fields that the storage reconcilers and the scheduler need.
 struct VolumeClaim {
   let object: StoredObject
   let key: ObjectKey
   let spec: CoreV1.PersistentVolumeClaimSpec
 
-  /// The scheduler names the node here on which the claim's volume is to be made.
+  /// The annotation in which the scheduler sets the node for provisioning the claim's volume.
   static let selectedNodeAnnotation = "volume.kubernetes.io/selected-node"
   static let completedAnnotation = "pv.kubernetes.io/bind-completed"
 
@@ -31,7 +31,7 @@ struct VolumeClaim {
   var volumeKey: ObjectKey { ObjectKey(.persistentVolume, name: volumeName) }
   var namespaceKey: ObjectKey { ObjectKey(.namespace, name: key.namespace) }
 
-  /// Returns the UID under which nodes keep the claim's data after its deletion.
+  /// Returns the UID under which nodes retain the claim's data after its deletion.
   func volumeOwner(in view: ClusterView) -> String? {
     view[namespaceKey].map { VolumeRecovery.owner(ofNamespace: $0.meta) }
   }
@@ -42,10 +42,10 @@ struct VolumeClaim {
   var accessModes: [String] { spec.accessModes }
   var request: Quantity { spec.resources.requests["storage"] ?? .zero }
 
-  /// The claim asks for more than it has been given.
+  /// Whether the claim requests more than its current capacity.
   var needsExpansion: Bool { phase == "Bound" && request > status.capacity["storage"] ?? request }
 
-  /// Nil leaves the choice to the cluster, whereas an empty name asks for no class.
+  /// The StorageClass name. Nil selects the default class, and an empty name means no class.
   var className: String? { meta.annotations[StorageClass.betaAnnotation] ?? spec.storageClassName }
 
   func storageClass(in view: ClusterView) -> StorageClass? {
@@ -57,7 +57,7 @@ struct VolumeClaim {
     storageClass(in: view)?.provisioner == LocalProvisioner.identity
   }
 
-  /// The `claimRef` of a volume that is this claim's.
+  /// The `claimRef` for a volume that is bound to this claim.
   var reference: CoreV1.ObjectReference {
     CoreV1.ObjectReference {
       ($0.kind, $0.namespace, $0.name) = ("PersistentVolumeClaim", key.namespace, key.name)
@@ -84,14 +84,14 @@ struct VolumeClaim {
 
   // MARK: - Finding a volume
 
-  /// Returns a volume that a user, the scheduler or a provisioner has set aside for the claim.
+  /// Returns a volume that a user, the scheduler or a provisioner has reserved for the claim.
   func reservedVolume(in view: ClusterView) -> PersistentVolume? {
     view.members(of: .volumes(referencing: key)).lazy.compactMap(PersistentVolume.init).first {
       $0.isReserved(for: self) && $0.mismatch(with: self, ignoringClass: true) == nil
     }
   }
 
-  /// Returns those of the free volumes that would do, the best fit first.
+  /// Returns the free volumes that satisfy the claim, best fit first.
   func matches(among free: [PersistentVolume]) -> [PersistentVolume] {
     let selector = selector
     return free.filter { $0.mismatch(with: self) == nil && selector.matches($0.meta.labels) }
@@ -102,8 +102,8 @@ struct VolumeClaim {
 
   // MARK: - Ephemeral volumes
 
-  /// Says why the pod must not use this claim: it has the name that one of the pod's ephemeral
-  /// volumes would have, but is somebody else's.
+  /// Returns an error if the claim has the name of one of the pod's ephemeral volumes, but is not
+  /// owned by the pod.
   func ownershipError(forPod pod: StoredObject) -> String? {
     guard meta.controller?.uid != pod.meta.uid,
       EphemeralVolume.isClaim(key, of: pod)

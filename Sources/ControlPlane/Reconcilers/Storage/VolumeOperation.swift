@@ -1,13 +1,13 @@
 import Objects
 import ReconcilerKit
 
-/// The current order for a volume on a node, and the node's response to it.
+/// The desired state of a volume on a node, and the node's response to it.
 struct VolumeOperation {
   let desiredKey: StoreKey
-  /// The key that holds the order.
+  /// The stored entry with the desired state.
   let entry: StoredObject?
   let desired: DesiredVolumeState?
-  /// Nil until the node has responded to this revision of the order.
+  /// Nil until the node has responded to this revision of the desired state.
   let outcome: VolumeOutcome?
   private let report: StoredObject?
 
@@ -25,6 +25,7 @@ struct VolumeOperation {
     .put(desiredKey, desired.json, from: entry)
   }
 
-  /// Removes the report too, because its node may never come back to do that.
+  /// The writes that remove the entry and the report. The node may never return to remove its
+  /// report.
   var removalIntents: [Intent] { [entry, report].compactMap { $0.map(Intent.remove) } }
 }

@@ -2,14 +2,14 @@ import Base
 import JSON
 import Objects
 
-/// Describes what a node has reported of one container.
+/// Describes the status that a node has reported for one container.
 struct ContainerReport {
   private let pod: StoredObject
   private let status: CoreV1.ContainerStatus
   private let spec: CoreV1.Container?
   let isInit: Bool
 
-  /// Init containers come first.
+  /// Returns the reports of a pod's containers, init containers first.
   static func all(of pod: StoredObject) -> [ContainerReport] {
     func reports(_ statuses: [CoreV1.ContainerStatus], _ specs: [CoreV1.Container], isInit: Bool)
       -> [ContainerReport]
@@ -45,7 +45,8 @@ struct ContainerReport {
     status.state.terminated ?? status.lastState.terminated
   }
 
-  /// A container that keeps exiting is seen in any state, and only sometimes in its back-off.
+  /// Whether the container is crash-looping. It can be observed in any state, not only in
+  /// CrashLoopBackOff.
   private var isCrashLooping: Bool {
     status.state.waiting?.reason == "CrashLoopBackOff"
       || (restarts > 1 && !isReady && exit != nil && pod.pod?.isTerminal == false
@@ -100,7 +101,7 @@ struct ContainerReport {
     }
   }
 
-  /// The image of a volume, if the container waits for that and not for its own.
+  /// The image of a volume, if the container is waiting for that image instead of its own.
   private var awaitedVolumeImage: String? {
     let volumes = CoreV1.Pod(pod).spec.value["volumes"]?.array ?? []
     return volumes.compactMap { $0["image"]?["reference"]?.string }.first {
@@ -108,7 +109,7 @@ struct ContainerReport {
     }
   }
 
-  /// A back-off's message has that of the last pull at its end.
+  /// The error of the last pull, which is at the end of a backoff message.
   private var pullFailure: String {
     let message = waitingMessage ?? "the node reported no reason"
     return message.split(separator: "ErrImagePull: ").last.map(String.init) ?? message

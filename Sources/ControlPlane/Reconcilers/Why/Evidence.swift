@@ -2,29 +2,31 @@ public import Objects
 public import ReconcilerKit
 import Schemas
 
-/// The objects that bear on one question, as far as the asking user may list them.
+/// The objects that are relevant to one `keelson why` query, limited to those that the user may
+/// list.
 ///
-/// An inquiry is given nothing else, so its answer cannot tell what the user may not read.
+/// The explanation is built only from these, so it cannot reveal objects that the user may not
+/// read.
 public struct Evidence: Sendable {
   public let subject: StoredObject
   public private(set) var view = ClusterView()
-  /// The user may not list all that bears on the question, so a missing object proves nothing.
+  /// Whether the user may not list all relevant objects, so that a missing object proves nothing.
   public private(set) var isPartial = false
 
-  /// No true answer can be given to a user who may not list these objects.
+  /// The objects that the user must be allowed to list to get a correct explanation.
   public struct MissingPermission: Error, Equatable, Sendable {
     public let kind: Kind
-    /// This is nil for the whole cluster.
+    /// Nil for all namespaces.
     public let namespace: String?
   }
 
-  /// Picks from a view of all objects. `mayList` gets a nil namespace for the whole cluster.
+  /// Selects from a view of all objects. `mayList` receives a nil namespace for the whole cluster.
   public init(
     about subject: StoredObject, in cluster: ClusterView, mayList: (Kind, String?) -> Bool
   ) throws(MissingPermission) {
     self.subject = subject
     let own = subject.meta.namespace
-    // The definitions only tell which kinds there are, which discovery tells every user.
+    // CRDs only reveal which kinds exist, which discovery shows to every user.
     if subject.meta.isBeingDeleted { add(.customResourceDefinition, in: nil, from: cluster) }
     for (kind, namespace) in Explainer.requiredObjects(for: subject, types: cluster.types) {
       if mayList(kind, namespace) {
@@ -46,7 +48,7 @@ public struct Evidence: Sendable {
     for object in cluster.objects(kind, in: namespace) { _ = view.put(object.named(as: kind)) }
   }
 
-  /// Tells whether the answer about the subject would be false without the objects of a kind.
+  /// Returns whether the explanation would be wrong without the objects of a kind.
   private func isEssential(_ kind: Kind) -> Bool {
     switch subject.objectKey?.kind {
     case .pod?, .node?, .persistentVolumeClaim?: false
@@ -59,7 +61,7 @@ public struct Evidence: Sendable {
 }
 
 extension StoredObject {
-  /// Adds the kind's name, which explanations say and a custom object's key does not tell.
+  /// Adds the kind's name, which explanations show but a custom object's key does not contain.
   public func named(as kind: Kind) -> StoredObject {
     kind.isCustom ? retyped(as: kind, json) : self
   }

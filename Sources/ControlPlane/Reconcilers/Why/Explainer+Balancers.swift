@@ -4,7 +4,7 @@ import ReconcilerKit
 
 /// Explains load balancers.
 extension Explainer {
-  /// These remedies are keyed by the reason of the Service's condition.
+  /// The suggested fixes, by the reason of the Service's condition.
   private static let balancerSuggestions = [
     "NoPool": "add addresses of that IP family to --load-balancer-pool",
     "PoolExhausted": "add addresses to --load-balancer-pool, or delete a Service that uses one",
@@ -17,7 +17,7 @@ extension Explainer {
     "SyncLoadBalancerFailed": "fix that error; the provider is called again within five minutes",
   ]
 
-  /// Returns what the Service's condition complains of, if anything.
+  /// Returns the problem that the Service's condition reports, if any.
   func reportedProblem(of service: LoadBalancerService) -> Explanation? {
     guard let state = service.conditions[LoadBalancerService.conditionType], state.status != "True"
     else { return nil }
@@ -27,7 +27,7 @@ extension Explainer {
         suggestion: Self.balancerSuggestions[state.reason])
   }
 
-  /// Returns nil for a Service whose balancer is as it should be.
+  /// Returns nil for a Service whose load balancer is working.
   func problem(ofBalancer service: LoadBalancerService) -> Explanation? {
     if let reported = reportedProblem(of: service) { return reported }
     guard service.ingress.isEmpty else { return nil }

@@ -5,7 +5,7 @@ import ReconcilerKit
 
 /// Explains PersistentVolumeClaims.
 extension Explainer {
-  /// `followsPods` is false where a pod has led here, so that the chain does not go round.
+  /// `followsPods` is false if a pod's explanation led here, which prevents a cycle.
   func explain(claim: VolumeClaim, followsPods: Bool) -> Explanation {
     let (title, volume) = (claim.object.title, "persistentvolume/\(claim.volumeName)")
     switch claim.phase {

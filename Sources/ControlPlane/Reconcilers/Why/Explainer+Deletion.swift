@@ -5,7 +5,7 @@ import ReconcilerKit
 import Registry
 import Schemas
 
-/// Explains objects that were deleted and are still there.
+/// Explains objects that are stuck terminating.
 extension Explainer {
   /// Keelson's own finalizers, with the reconcilers that remove them.
   private static let finalizerOwners = [
@@ -19,7 +19,7 @@ extension Explainer {
     AttributesClassProtection.finalizer: "volumeattributesclass-protection",
   ]
 
-  /// `visited` are the objects that have led here. Owners may form a ring.
+  /// `visited` are the objects visited so far, because owners may form a cycle.
   func explainDeletion(of object: StoredObject, visited: Set<StoreKey> = []) -> Explanation {
     // The deletion timestamp is the end of the grace period.
     let start = object.meta.deletionTime?.adding(
@@ -59,12 +59,14 @@ extension Explainer {
         suggestion: "start its controller, or remove the entry through the finalize subresource")
     }
     let owner = finalizers.first.flatMap { Self.finalizerOwners[$0] } ?? "namespace"
-    // The reconciler of definitions stands in no election, and runs beside that of namespaces.
+    // The CRD reconciler has no leader election, and runs in the same process as the namespace
+    // reconciler.
     return missingReconciler(of: finalizers.first == CRDLifecycle.finalizer ? "namespace" : owner)
       ?? Explanation(warning(about: object) ?? "the \(owner) reconciler has not finished yet")
   }
 
-  /// Explains the object that is least likely to go by itself; nil for an empty namespace.
+  /// Explains the object that is least likely to be deleted without intervention. Nil for an empty
+  /// namespace.
   private func remainingContent(in namespace: StoredObject, visited: Set<StoreKey>) -> Explanation?
   {
     let kinds = (Kind.all + view.types.customKinds).filter(\.isNamespaced)
@@ -85,7 +87,8 @@ extension Explainer {
     return explanation
   }
 
-  /// Explains what one of Keelson's own finalizers waits for; nil if nothing.
+  /// Explains what one of Keelson's own finalizers is waiting for, or returns nil if it is not
+  /// waiting.
   private func finalizerBlocker(
     of object: StoredObject, by finalizer: String, visited: Set<StoreKey>
   )
@@ -160,7 +163,7 @@ extension Explainer {
 }
 
 extension StoredObject {
-  /// Returns the kind that a CustomResourceDefinition brings; nil for any other object.
+  /// Returns the kind that a CustomResourceDefinition defines, or nil for any other object.
   func definedKind(in types: APITypes) -> Kind? {
     objectKey?.kind == .customResourceDefinition ? types[definition: meta.name]?.storageKind : nil
   }

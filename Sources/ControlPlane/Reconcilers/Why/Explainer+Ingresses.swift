@@ -7,7 +7,7 @@ public import ReconcilerKit
 
 /// Explains Ingresses.
 extension Explainer {
-  /// Returns the prefixes of the nodes' keys that an answer about an Ingress needs in its view.
+  /// Returns the prefixes of the node keys that the view needs to explain an Ingress.
   public static func nodePrefixes(for object: StoredObject, in view: ClusterView) -> [Bytes] {
     guard let key = object.objectKey, key.kind == .ingress else { return [] }
     return view.objects(.node).flatMap { node in

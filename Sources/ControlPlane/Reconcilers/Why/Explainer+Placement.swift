@@ -4,7 +4,7 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Explains pods that have no node.
+/// Explains unscheduled pods.
 extension Explainer {
   func placement(of pod: StoredObject) -> SchedulingDryRun {
     SchedulingDryRun(
@@ -32,7 +32,8 @@ extension Explainer {
         + "but there is room for only \(group.held)")
   }
 
-  /// Repeats the scheduler's own words, for a user who may not read what it decides by.
+  /// Returns the scheduler's own message, for a user who may not read the objects behind its
+  /// decision.
   private func reportedPendingReason(of pod: StoredObject) -> Explanation {
     let message = CoreV1.Pod(pod).status.conditions["PodScheduled"]?.message ?? ""
     return (message.isEmpty ? nil : Explanation(clause(of: message)))
@@ -91,7 +92,7 @@ extension Explainer {
       .map { explain(claim: $0, followsPods: false) }
   }
 
-  /// Explains a pod that some node would take, if need be by preemption.
+  /// Explains a pod that would fit on some node, possibly after preemption.
   private func explainDelay(of pod: StoredObject) -> Explanation {
     if let claim = unboundClaim(of: pod, where: { $0.selectedNode != nil }) { return claim }
     if let notRunning = missingReconciler(
@@ -103,7 +104,7 @@ extension Explainer {
       ?? Explanation("the scheduler has not assigned it to a node yet")
   }
 
-  /// Explains a pod that no node takes.
+  /// Explains a pod that fits on no node.
   private func explainUnschedulable(of pod: StoredObject, _ trial: SchedulingDryRun) -> Explanation
   {
     if let node = pod.nominatedNode,
@@ -150,7 +151,7 @@ extension Explainer {
       + (names.isEmpty ? "" : " (\(names))")
   }
 
-  /// Returns the first node's trouble, if every node has some.
+  /// Returns the first node's problem, if every node has one.
   private func problemOfAllNodes(_ trial: SchedulingDryRun) -> Explanation? {
     let problems = trial.nodes.map { problem(ofNode: $0.name) }
     return problems.contains(nil) ? nil : problems.first ?? nil

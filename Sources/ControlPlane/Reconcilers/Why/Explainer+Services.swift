@@ -69,7 +69,8 @@ extension Explainer {
       ?? Explanation("its EndpointSlices are not updated yet")
   }
 
-  /// The pod that differs in the fewest labels is most likely the one that was meant.
+  /// Explains a selector that matches no pod. The pod that differs in the fewest labels is most
+  /// likely the intended one.
   private func mismatch(of selector: [(String, String)], inNamespaceOf service: StoredObject)
     -> Explanation
   {

@@ -64,7 +64,7 @@ extension Explainer {
     if !isPartial, let admissionFailure = admissionFailure(ofPodOf: workload, missing: missing) {
       return admissionFailure
     }
-    // Only a real attempt tells what a webhook says.
+    // A webhook's decision is only known from a real attempt.
     if let failure = status.conditions["ReplicaFailure"]?.message {
       return Explanation("its new pods are rejected", clause(of: failure))
     }
@@ -81,14 +81,14 @@ extension Explainer {
       warning(about: workload) ?? "its controller has not finished reconciling it yet")
   }
 
-  /// Asks admission about one more pod of the template; nil if it would be taken.
+  /// Runs admission for one more pod of the template. Returns nil if it would be admitted.
   private func admissionFailure(ofPodOf workload: StoredObject, missing: Int64) -> Explanation? {
     let template = AnyKind.Workload(workload).spec.template
     let pod = template.pod(named: "trial-\(workload.meta.uid)", of: workload).json
     var registry = ObjectRegistry(writer: "why")
     registry.hasServiceAccounts = !view.objects(.serviceAccount).isEmpty
     var context = PlanContext(now: now, random: PRNG(seed: 0))
-    // A question calls no webhook. The workload's events tell of their refusals.
+    // A query must not call webhooks. Their rejections appear in the workload's Events.
     context.admission.isExempt = true
     do {
       _ = try registry.transaction(for: Step([.create(.pod, pod)]), in: view, context: &context)
@@ -97,7 +97,8 @@ extension Explainer {
       return QuotaExcess(reason)?.explanation(forPods: missing)
         ?? Explanation("its new pods are rejected", clause(of: reason))
     } catch {
-      // Controllers complete their templates, so a bare one may be invalid without harm.
+      // Controllers add fields to their templates, so validation errors of the bare template are
+      // ignored.
       return nil
     }
   }

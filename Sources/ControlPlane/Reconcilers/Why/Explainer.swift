@@ -5,24 +5,25 @@ public import Objects
 public import ReconcilerKit
 public import Schemas
 
-/// Finds out why an object is not as it is wanted.
+/// Explains why an object is not in its desired state, for `keelson why`.
 ///
-/// It asks the scheduler's filters and the registry's admission itself, and relies on no status
-/// that a reconciler would have to write. So it also answers while no control plane runs.
+/// It runs the scheduler's filters and the registry's admission itself, and does not rely on status
+/// that reconcilers write. It therefore also works while the control plane is down.
 public struct Explainer {
   let view: ClusterView
   let now: WallTime
-  /// The names of the reconcilers that some process runs.
+  /// The names of the reconcilers that are running in some process.
   private let elected: Set<String>
   let scheduling: SchedulerConfiguration
-  /// The view lacks what the user may not read, see `Evidence`. The inquiry then concludes nothing
-  /// from a missing node or volume, and repeats what the reconcilers have reported.
+  /// Whether the view lacks objects that the user may not read; see `Evidence`. Missing nodes or
+  /// volumes then prove nothing, and the reconcilers' own reports are used instead.
   let isPartial: Bool
 
-  /// Clocks may differ by so many seconds before one of them is taken for wrong.
+  /// The clock skew above which a clock is considered wrong.
   private static let skewSecondsMax: Int64 = 60
 
-  /// The view needs what `requiredObjects` names, and each node's heartbeat and report.
+  /// The view must contain the objects that `requiredObjects` lists, and each node's heartbeat and
+  /// report.
   public init(
     _ view: ClusterView, elected: Set<String>, scheduling: SchedulerConfiguration = .init(),
     isPartial: Bool = false, now: WallTime
@@ -31,7 +32,7 @@ public struct Explainer {
     self.isPartial = isPartial
   }
 
-  /// Returns the objects that an answer may need; a nil namespace stands for all.
+  /// Returns the objects that an explanation may need. A nil namespace means all namespaces.
   public static func requiredObjects(for object: StoredObject, types: APITypes = APITypes()) -> [(
     kind: Kind, namespace: String?
   )] {
@@ -54,7 +55,7 @@ public struct Explainer {
     return (clusterWideKinds + defined).map { ($0, nil) } + near + kindSpecific
   }
 
-  /// Explains an object of any kind, also one of which all is well.
+  /// Explains an object of any kind, including a healthy one.
   public func explain(_ object: StoredObject) -> Explanation {
     if object.meta.isBeingDeleted { return explainDeletion(of: object) }
     if let claim = VolumeClaim(object) { return explain(claim: claim, followsPods: true) }
@@ -77,9 +78,9 @@ public struct Explainer {
     }
   }
 
-  // MARK: - Causes that all kinds share
+  // MARK: - Common causes
 
-  /// Returns nil if some process runs the reconciler.
+  /// Explains that a reconciler is not running, or returns nil if it is.
   func missingReconciler(of reconciler: String, waitingSince: WallTime? = nil) -> Explanation? {
     guard !elected.contains(reconciler) else { return nil }
     let isScheduler = reconciler == scheduling.electionName
@@ -147,7 +148,7 @@ public struct Explainer {
 
   // MARK: - Time
 
-  /// Returns nil for a time that is unknown or yet to come.
+  /// Returns the formatted age, or nil for a time that is unknown or in the future.
   func age(since time: WallTime?) -> String? {
     guard let time, time <= now else { return nil }
     return Age.text(seconds: seconds(from: time, to: now))
@@ -159,10 +160,10 @@ public struct Explainer {
 }
 
 extension StoredObject {
-  /// Names it as a command line would: `pod/web`.
+  /// The object's name as on a command line, such as `pod/web`.
   var title: String { "\(objectKey?.kind.name.lowercased() ?? "")/\(meta.name)" }
 
-  /// The flag that a kubectl command about it needs, with a space in front.
+  /// The namespace flag for a kubectl command on this object, with a leading space.
   var namespaceFlag: String {
     ["", "default"].contains(meta.namespace) ? "" : " -n \(meta.namespace)"
   }

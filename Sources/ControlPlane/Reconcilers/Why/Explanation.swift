@@ -1,12 +1,12 @@
 import Base
 
-/// A chain of causes from what was wanted of an object to what blocks it.
+/// A chain of causes, from an object's observed state to the root cause.
 public struct Explanation: Equatable, Sendable {
-  /// Whole clauses, each of which is so because of the next one.
+  /// Complete clauses, each caused by the next one.
   public private(set) var chain: [String]
-  /// Says what would help, as a clause.
+  /// A suggested fix, as a clause.
   public internal(set) var suggestion: String?
-  /// Rows with numbers, below a row of titles.
+  /// A table with details. The first row is the header.
   var table: [[String]] = []
   /// Lines that follow the table.
   var notes: [String] = []
@@ -15,14 +15,14 @@ public struct Explanation: Equatable, Sendable {
     (self.chain, self.suggestion) = (chain, suggestion)
   }
 
-  /// Returns the explanation of something that is so because of this.
+  /// Returns the explanation with `effect` prepended as a consequence.
   func causing(_ effect: String) -> Explanation {
     var longer = self
     longer.chain.insert(effect, at: 0)
     return longer
   }
 
-  /// The causes and the remedy as one sentence.
+  /// The causes and the suggestion as one sentence.
   public var sentence: String {
     var text = chain[0]
     for (index, clause) in chain.dropFirst().enumerated() {
@@ -31,7 +31,7 @@ public struct Explanation: Equatable, Sendable {
     return text + (suggestion.map { "; \($0)" } ?? "") + "."
   }
 
-  /// The numbers behind the sentence, as lines; empty where there are none.
+  /// The table and notes as lines of text. May be empty.
   public var details: String {
     let parts = [TextTable.kubectl.text(table), notes.map { $0 + "\n" }.joined()]
     return parts.filter { !$0.isEmpty }.joined(separator: "\n")
@@ -49,7 +49,7 @@ func formatList(_ items: [String]) -> String {
   return items.dropLast().joined(separator: ", ") + " and " + last
 }
 
-/// Makes a clause of somebody else's message: one line, without a full stop.
+/// Converts a message to a clause: one line, without a final period.
 func clause(of message: String) -> String {
   var text = message.split(whereSeparator: \.isWhitespace).joined(separator: " ")
   while text.last == "." { text.removeLast() }

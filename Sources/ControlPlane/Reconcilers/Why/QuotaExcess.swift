@@ -1,13 +1,13 @@
 import Base
 import Objects
 
-/// By how much one more pod would exceed a quota.
+/// The amounts by which one more pod would exceed a quota.
 struct QuotaExcess {
   private let quota: String
   private var resources: [(name: String, asked: Quantity, used: Quantity, hard: Quantity)] = []
 
-  /// Reads a refusal, whose form Kubernetes has fixed; nil for any other text:
-  /// `exceeded quota: small, requested: pods=1, used: pods=2, limited: pods=2`.
+  /// Parses Kubernetes' quota rejection, or returns nil for any other text: `exceeded quota: small,
+  /// requested: pods=1, used: pods=2, limited: pods=2`.
   init?(_ reason: String) {
     let tokens = reason.split(byte: " ")
     guard tokens.count == 9, tokens.starts(with: ["exceeded", "quota:"]) else { return nil }
@@ -30,7 +30,7 @@ struct QuotaExcess {
       suggestion: "raise the quota to \(formatList(needs))")
   }
 
-  /// Multiplies by doubling, which keeps the quantity's form.
+  /// Multiplies by repeated doubling, which preserves the quantity's format.
   private static func sum(_ base: Quantity, _ count: Int64, times each: Quantity) -> Quantity {
     var (total, power, remaining) = (base, each, count)
     while remaining > 0 {

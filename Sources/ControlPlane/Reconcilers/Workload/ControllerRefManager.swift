@@ -2,17 +2,17 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Which objects an owner controls: those that name it as their controller and that its selector
-/// matches. Matching ones that nobody controls are adopted, own ones that match no longer are
-/// released (kube-controller-manager's ControllerRefManager).
+/// Determines the objects that an owner controls: those that have it as their controller and match
+/// its selector. Matching objects without a controller are adopted, and owned ones that no longer
+/// match are released (kube-controller-manager's ControllerRefManager).
 struct ControllerRefManager {
-  /// In the order of their keys; with those whose adoption is among the steps.
+  /// The owned objects in key order, including those that `steps` adopts.
   private(set) var owned: [StoredObject] = []
-  /// Adoptions and releases; none relies on another.
+  /// The adoptions and releases, which are independent of each other.
   private(set) var steps: [Step] = []
 
-  /// `isIncluded` leaves out what is of no concern, such as ended pods. An owner that has
-  /// looked up its objects already passes them as `controlled`.
+  /// `isIncluded` filters the objects, for example to skip terminal pods. A caller that has already
+  /// looked up the owner's objects passes them as `controlled`.
   init(
     _ kind: Kind, by owner: StoredObject, matching selector: LabelSelector, in view: ClusterView,
     controlled: [StoredObject]? = nil, where isIncluded: (StoredObject) -> Bool = { _ in true }
@@ -30,7 +30,7 @@ struct ControllerRefManager {
     for object in view.uncontrolled(kind, in: ownerKey.namespace, matching: selector)
     where !object.meta.isBeingDeleted && isIncluded(object) {
       adopted.append(object)
-      // An owner that is being deleted meanwhile adopts nobody.
+      // The guard prevents an adoption by an owner that is being deleted.
       steps.append(
         Step(
           [.update(from: object, to: object.json.adding(owner: .controller(owner, ownerKey)))],
@@ -42,7 +42,7 @@ struct ControllerRefManager {
     }
   }
 
-  /// The objects of a kind, in the owner's namespace, whose controller the owner is.
+  /// Returns the objects of a kind in the owner's namespace that the owner controls.
   static func controlled(
     _ kind: Kind, by owner: StoredObject, in view: ClusterView
   ) -> [StoredObject] {
@@ -53,7 +53,7 @@ struct ControllerRefManager {
     }
   }
 
-  /// The controller of an object, where it is of this kind and in the object's namespace.
+  /// Returns the controller of an object, if it has this kind and is in the object's namespace.
   static func controller(
     of object: StoredObject, _ kind: Kind, in view: ClusterView
   ) -> StoredObject? {
@@ -66,7 +66,7 @@ struct ControllerRefManager {
 }
 
 extension OwnerReference {
-  /// As the controller of a new or adopted object (metav1.NewControllerRef).
+  /// Returns a controller reference for a new or adopted object (metav1.NewControllerRef).
   static func controller(_ owner: StoredObject, _ key: ObjectKey) -> OwnerReference {
     OwnerReference(
       apiVersion: key.kind.apiVersion, kind: key.kind.name, name: key.name, uid: owner.meta.uid)
@@ -81,7 +81,7 @@ extension StoredObject {
 }
 
 extension JSONObject {
-  /// Returns the object without an owner.
+  /// Returns the object without its references to an owner.
   func without(owner uid: String) -> JSONObject {
     var object = AnyKind.Object(self)
     object.metadata.ownerReferences.removeAll { $0.uid == uid }

@@ -4,8 +4,8 @@ import Objects
 import ReconcilerKit
 
 extension PlanContext {
-  /// Returns how long to wait for a time of day, a minute at most. Timers follow the monotonic
-  /// clock, which neither runs while the host sleeps nor leaps when its date is set.
+  /// Returns the delay until a wall-clock time, capped at one minute. Timers use the monotonic
+  /// clock, which stops while the host sleeps and ignores changes to the date.
   func wait(until time: WallTime) -> Duration {
     .milliseconds(min(max(now, time), now.adding(seconds: 60)).milliseconds - now.milliseconds)
   }

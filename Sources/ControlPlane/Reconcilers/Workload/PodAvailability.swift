@@ -1,17 +1,16 @@
 import Base
 import Objects
 
-/// Counts of a workload's pods, as its status tells them.
+/// The pod counts for a workload's status.
 struct PodCounts: Equatable {
-  /// Neither ended nor on their way out.
+  /// Pods that are neither terminal nor terminating.
   var active = 0
   var ready = 0
-  /// Ready for as long as the workload asks.
+  /// Pods that have been ready for `minReadySeconds`.
   var available = 0
-  /// Until the next ready pod is available, unless something changes; nil where none is waited for.
+  /// The time until the next ready pod becomes available, or nil if there is none.
   var nextAvailable: Duration?
 
-  /// `minReadySeconds`: how long a pod must be ready to count as available.
   init(of pods: [StoredObject], minReadySeconds: Int64, now: WallTime) {
     for object in pods {
       guard let pod = object.pod, object.isActivePod else { continue }
@@ -31,19 +30,19 @@ struct PodCounts: Equatable {
 }
 
 extension StoredObject {
-  /// A pod that has neither ended nor is on its way out (controller.IsPodActive).
+  /// Whether this is a pod that is neither terminal nor terminating (controller.IsPodActive).
   var isActivePod: Bool { pod?.isTerminal == false && !meta.isBeingDeleted }
 }
 
 extension PodSummary {
-  /// How long a ready pod must stay so to count as available (podutil.IsPodAvailable): zero for one
-  /// that is, nil for one that is not ready or does not say since when.
+  /// Returns how much longer a pod must stay ready to be available (podutil.IsPodAvailable). Zero
+  /// if it is available, and nil if it is not ready or its ready time is unknown.
   func timeUntilAvailable(minReadySeconds: Int64, now: WallTime) -> Duration? {
     guard isReady else { return nil }
     guard minReadySeconds > 0 else { return .zero }
     guard let readySince else { return nil }
     let (since, overflow) = now.milliseconds.subtractingReportingOverflow(readySince.milliseconds)
-    // Times are untrusted: what lies beyond the clock's range never comes.
+    // Timestamps are untrusted. A pod whose ready time overflows never becomes available.
     guard !overflow else { return nil }
     return .milliseconds(max(0, min(minReadySeconds, Int64(Int32.max)) * 1000 - since))
   }

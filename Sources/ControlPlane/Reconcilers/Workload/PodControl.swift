@@ -2,26 +2,27 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// The steps by which a workload makes and deletes pods, with Kubernetes' events.
+/// Builds the steps by which a workload creates and deletes pods, with Kubernetes' Events.
 ///
-/// Each step compares the owner, so that no pod comes or goes for an outdated spec.
-/// The owner's status is therefore written after these steps, never beside them.
+/// Each step compares the owner, so that no pod is created or deleted for an outdated spec. The
+/// owner's status is therefore written after these steps, never concurrently.
 struct PodControl {
-  /// The most pods that one plan makes or deletes. The next plan goes on from there.
+  /// The maximum number of pods that one plan creates or deletes. The next plan continues.
   static let burst = 500
   private static let burstBytesMax = 4 << 20
 
   let owner: StoredObject
 
-  /// The most objects that one plan creates from the owner's templates, which can be large.
+  /// The maximum number of objects that one plan creates from the owner's templates, which can be
+  /// large.
   var creationsMax: Int {
     min(Self.burst, 1 + Self.burstBytesMax / JSONSize(of: AnyKind.Workload(owner).spec.value).bytes)
   }
 
   init(of owner: StoredObject) { self.owner = owner }
 
-  /// Returns whether new pods are of any use: not if the owner or its namespace is being deleted.
-  /// A namespace that is not in the view may come yet.
+  /// Returns whether pods should be created: not if the owner or its namespace is being deleted. A
+  /// namespace that is missing from the view may still arrive.
   func canCreatePods(in view: ClusterView) -> Bool {
     let namespace = owner.objectKey.flatMap { view[ObjectKey(.namespace, name: $0.namespace)] }
     return !owner.meta.isBeingDeleted && namespace?.meta.isBeingDeleted != true
@@ -39,9 +40,9 @@ struct PodControl {
       .delete(pod, DeleteOptions()), "SuccessfulDelete", message ?? "Deleted pod: \(pod.meta.name)")
   }
 
-  /// Puts one warning in the place of the steps that would make an object which the owner's
-  /// selector misses. That happens if the selector names a label which the controller sets itself.
-  /// Such an object would be released and made again without end.
+  /// Replaces the steps that would create an object that the owner's selector does not match with
+  /// one warning. That happens if the selector uses a label that the controller sets itself. Such
+  /// an object would be released and recreated forever.
   func droppingUnselected(_ steps: [Step], by selector: LabelSelector, in view: ClusterView)
     -> [Step]
   {
@@ -58,7 +59,7 @@ struct PodControl {
     return selected + Plan.recording([.warning(owner, "FailedCreate", message)], in: view).steps
   }
 
-  /// Returns the warning that the registry refused to make, or to delete, a pod.
+  /// Returns the warning for a pod creation or deletion that the registry rejected.
   func failure(_ rejection: Rejection, creating: Bool = true) -> PlannedEvent {
     PlannedEvent(
       regarding: owner, type: .warning, reason: creating ? "FailedCreate" : "FailedDelete",
@@ -73,7 +74,7 @@ struct PodControl {
 }
 
 extension Plan {
-  /// Takes as many of the steps as one plan may. None of them relies on another.
+  /// Returns a plan with up to one burst of independent steps.
   static func burst(of steps: [Step]) -> Plan {
     Plan(Array(steps.prefix(PodControl.burst)), order: .independent)
   }

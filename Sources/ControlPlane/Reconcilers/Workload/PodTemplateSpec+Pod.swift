@@ -27,7 +27,7 @@ extension CoreV1.PodTemplateSpec {
 }
 
 extension LabelSelector {
-  /// Reads a workload's `spec.selector`. Returns nil if it is invalid, selects everything, or does
+  /// Parses a workload's `spec.selector`. Returns nil if it is invalid, selects everything, or does
   /// not select the workload's own template, since such a workload would create pods forever.
   init?(ofWorkload workload: StoredObject) {
     let template = AnyKind.Workload(workload).spec.template

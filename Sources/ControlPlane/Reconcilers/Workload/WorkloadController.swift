@@ -2,21 +2,21 @@ import Base
 public import Objects
 public import ReconcilerKit
 
-/// A reconciler that keeps dependents, mostly pods, for each object of one kind. It declares the
-/// kinds once; its collections, and which owner a change concerns, follow from them.
+/// A reconciler that manages dependents, usually pods, for each object of one kind. Its watched
+/// collections, and the owners that a change affects, are derived from the kinds that it declares.
 public protocol WorkloadController: Reconciler {
   /// The kind of the owners.
   var kind: Kind { get }
-  /// The kinds that an owner controls. A change of such an object concerns its controller, or,
-  /// if it has none, every owner whose selector matches it.
+  /// The kinds that an owner controls. A change of such an object affects its controller or, if it
+  /// has none, every owner whose selector matches it.
   var owns: [Kind] { get }
-  /// Other kinds that decisions read. None by default.
+  /// Other kinds that the reconciler reads. None by default.
   var watches: [Kind] { get }
-  /// Returns the owners that a change of a watched object concerns. None by default.
+  /// Returns the owners that a change of a watched object affects. None by default.
   func owners(
     watching old: StoredObject?, _ new: StoredObject?, in view: ClusterView
   ) -> [StoredObject]
-  /// Tells whether it is worth searching the owners for an object that has none. True by default.
+  /// Returns whether an object without a controller is a candidate for adoption. True by default.
   func mayAdopt(_ object: StoredObject) -> Bool
   /// Plans for an owner that exists, even if it is being deleted.
   func plan(for owner: StoredObject, in view: ClusterView, context: inout PlanContext) -> Plan
@@ -42,7 +42,7 @@ extension WorkloadController {
     ownerKeys(old: old, new: new, in: view)
   }
 
-  /// Returns the keys of the owners that a change concerns.
+  /// Returns the keys of the owners that a change affects.
   func ownerKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
     guard let key = (new ?? old)?.objectKey else { return [] }
     if key.kind == kind { return [.object(key)] }
@@ -65,7 +65,7 @@ extension WorkloadController {
     owner(at: key, in: view).map { plan(for: $0, in: view, context: &context) } ?? .nothing
   }
 
-  /// Returns the owner that a key names, if it exists.
+  /// Returns the owner for a key, if it exists.
   func owner(at key: WorkKey, in view: ClusterView) -> StoredObject? {
     guard case .key(.object(let key)) = key, key.kind == kind else { return nil }
     return view[key]
@@ -77,8 +77,8 @@ extension WorkloadController {
       .filter { LabelSelector(ofWorkload: $0) != nil }
   }
 
-  /// An object that nobody adopted is offered again only if that can end otherwise, so that the
-  /// status updates of a bare pod do not search the owners.
+  /// Whether to search for an adopting owner. An orphan is checked again only if the result may
+  /// differ, so that status updates of a bare pod cause no search.
   private func needsAdoptionCheck(_ object: StoredObject, after old: StoredObject?) -> Bool {
     guard object.meta.controller == nil, !object.meta.isBeingDeleted, mayAdopt(object) else {
       return false

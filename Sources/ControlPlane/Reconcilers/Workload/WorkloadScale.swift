@@ -3,22 +3,22 @@ import Objects
 import ReconcilerKit
 import Schemas
 
-/// What the scale subresource of a workload tells: how many pods it wants, and which are its own.
+/// The scale subresource of a workload: its desired replicas and its pod selector.
 struct WorkloadScale {
-  /// The object says here how many it wants.
+  /// The path of the replica count in the object.
   let path: MemberPath
   let replicas: Int64
-  /// It is nil if the object has no valid selector.
+  /// Nil if the object has no valid selector.
   let selector: LabelSelector?
 
   private static let defaultPath = MemberPath(".spec.replicas")
 
-  /// Says why a custom object has no scale. The message is meant for users.
+  /// The user-facing reason why a custom object has no scale.
   struct NoScaleError: Error {
     let message: String
   }
 
-  /// Throws where a GET of the object's scale subresource would fail.
+  /// Throws if a GET of the object's scale subresource would fail.
   init(of object: StoredObject, in view: ClusterView) throws(NoScaleError) {
     guard let kind = object.objectKey?.kind, kind.isCustom else {
       (path, selector) = (Self.defaultPath, LabelSelector(ofWorkload: object))

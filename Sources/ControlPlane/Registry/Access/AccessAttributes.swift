@@ -1,14 +1,15 @@
 public import Objects
 
-/// One thing that somebody wants to do, as RBAC judges it (apiserver authorizer.Attributes).
+/// The attributes of a request that RBAC authorizes (apiserver authorizer.Attributes).
 public struct AccessAttributes: Equatable, Sendable {
-  /// `get`, `list`, `impersonate`, ...; of a path without resource, the method in lower case.
+  /// The verb, such as `get`, `list` or `impersonate`. For a non-resource path, the HTTP method in
+  /// lower case.
   public var verb: String
   public var target: Target
 
   public enum Target: Equatable, Sendable {
     case resource(Resource)
-    /// A path that names no resource: `/healthz`.
+    /// A non-resource path, such as `/healthz`.
     case path(String)
   }
 
@@ -18,9 +19,9 @@ public struct AccessAttributes: Equatable, Sendable {
     public var plural: String
     /// Empty for none.
     public var subresource: String
-    /// Empty for all namespaces and for what has none.
+    /// Empty for all namespaces and for cluster-scoped resources.
     public var namespace: String
-    /// Empty for all of them.
+    /// Empty for the whole collection.
     public var name: String
 
     public init(
@@ -34,7 +35,7 @@ public struct AccessAttributes: Equatable, Sendable {
       self.name = name
     }
 
-    /// As rules name it: `pods`, `pods/log`.
+    /// The resource as RBAC rules spell it, such as `pods` or `pods/log`.
     public var qualifiedPlural: String {
       subresource.isEmpty ? plural : "\(plural)/\(subresource)"
     }
@@ -45,7 +46,7 @@ public struct AccessAttributes: Equatable, Sendable {
     self.target = target
   }
 
-  /// Where rules of a namespace count too; empty: only those of the cluster do.
+  /// The namespace whose Roles also apply. If empty, only cluster-wide bindings apply.
   public var namespace: String {
     switch target {
     case .resource(let resource): resource.namespace
@@ -55,7 +56,7 @@ public struct AccessAttributes: Equatable, Sendable {
 }
 
 extension AccessAttributes {
-  /// Describes a verb on objects of a kind. A nil namespace stands for the whole cluster.
+  /// Describes a verb on objects of a kind. A nil namespace means the whole cluster.
   public init(_ verb: String, _ kind: Kind, in namespace: String?, name: String = "") {
     let resource = AccessAttributes.Resource(
       group: kind.group, plural: kind.plural, namespace: namespace ?? "", name: name)

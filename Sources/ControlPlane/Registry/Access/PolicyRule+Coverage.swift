@@ -1,15 +1,16 @@
 import Base
 
-/// Whether rules allow all that other rules allow: nobody grants what he does not hold, and nothing
-/// is added that is there already (apiserver rbac/validation).
+/// Checks whether rules cover other rules, to prevent privilege escalation and to avoid adding
+/// redundant rules (apiserver rbac/validation).
 extension PolicyRule {
-  /// A rule is taken apart into at most this many; one that has more counts as not covered.
+  /// The maximum number of parts that a rule is split into. A larger rule counts as not covered.
   static let partsMax = 2_000
-  /// The string comparisons in one call of `missing`. After that, no rule counts as covered.
+  /// The maximum number of string comparisons in one call of `missing`. After that, no rule counts
+  /// as covered.
   private static let comparisonsMax = 100_000_000
 
-  /// What `held` does not cover of `requested`, in small rules: one group, resource and name, or one
-  /// path, each with the verbs that are missing.
+  /// Returns the parts of `requested` that `held` does not cover, as small rules: one group,
+  /// resource and name, or one path, each with the missing verbs.
   public static func missing(from held: [PolicyRule], of requested: [PolicyRule]) -> [PolicyRule] {
     var missing: [PolicyRule] = []
     var budget = comparisonsMax
@@ -22,7 +23,7 @@ extension PolicyRule {
       return false
     }
     for rule in requested where !isCovered(rule) {
-      // Each rule can expand to thousands of parts, so further rules are reported whole.
+      // Each rule can expand to thousands of parts, so further rules are reported unsplit.
       guard missing.count < partsMax, let parts = rule.parts else {
         missing.append(rule)
         continue
@@ -61,13 +62,13 @@ extension PolicyRule {
     return resources.contains(exactly: "*\(text[slash...])")
   }
 
-  /// Nil where there are too many.
+  /// The rule split into single permissions, or nil if there are too many.
   private var parts: [PolicyRule]? {
     let names = names.isEmpty ? [[]] : names.map { [$0] }
     var count = verbs.count
     for factor in [groups.count, resources.count, names.count] {
       count = count.multipliedReportingOverflow(by: factor).partialValue
-      // Each list comes from a body of bounded size: the product of two is far from overflow.
+      // Each list comes from a request body of bounded size, so the product cannot overflow.
       guard count <= Self.partsMax else { return nil }
     }
     guard verbs.count * paths.count <= Self.partsMax else { return nil }
@@ -88,7 +89,7 @@ extension PolicyRule {
     return parts
   }
 
-  /// Parts that differ only in their verb as one rule, where the first of them stood.
+  /// Merges parts that differ only in their verb, at the position of the first.
   private static func joined(_ parts: [PolicyRule]) -> [PolicyRule] {
     var joined: [PolicyRule] = []
     var indexes: [PolicyRule: Int] = [:]
@@ -109,7 +110,7 @@ extension PolicyRule {
     return joined
   }
 
-  /// As messages show a rule: `{APIGroups:[""], Resources:["pods"], Verbs:["get" "list"]}`.
+  /// The rule as shown in messages: `{APIGroups:[""], Resources:["pods"], Verbs:["get" "list"]}`.
   public var text: String {
     let lists = [
       ("APIGroups", groups), ("Resources", resources), ("NonResourceURLs", paths),

@@ -2,16 +2,16 @@ import Base
 public import JSON
 import Objects
 
-/// What a Role allows (rbac/v1 PolicyRule). Every list that is not empty must match; `*` matches
-/// all.
+/// One rule of a Role (rbac/v1 PolicyRule). Every non-empty list must match, and `*` matches
+/// everything.
 public struct PolicyRule: Hashable, Sendable {
   public var verbs: [String]
   public var groups: [String]
-  /// `pods`, `pods/log`, `*/scale`, `*`
+  /// Resources such as `pods`, `pods/log`, `*/scale` or `*`.
   public var resources: [String]
-  /// Empty: all names.
+  /// The allowed resource names. Empty allows all.
   public var names: [String]
-  /// `/healthz`, `/apis/*`
+  /// Non-resource paths such as `/healthz` or `/apis/*`.
   public var paths: [String]
 
   public init(
@@ -25,13 +25,13 @@ public struct PolicyRule: Hashable, Sendable {
     self.paths = paths
   }
 
-  /// Everything there is.
+  /// The rules that allow everything.
   public static let everything = [
     PolicyRule(verbs: ["*"], groups: ["*"], resources: ["*"]),
     PolicyRule(verbs: ["*"], paths: ["*"]),
   ]
 
-  /// A field of another type than its own counts as absent.
+  /// Parses a rule. A field of the wrong type counts as absent.
   public init(_ json: JSONValue) {
     self.init(
       verbs: Self.strings(json["verbs"]), groups: Self.strings(json["apiGroups"]),
@@ -48,7 +48,7 @@ public struct PolicyRule: Hashable, Sendable {
     (value?.array ?? []).compactMap(\.string)
   }
 
-  /// Lists that are empty are left out, but for the verbs.
+  /// The rule as JSON. Empty lists are omitted, except for the verbs.
   public var json: JSONValue {
     var object = JSONObject()
     if !groups.isEmpty { object["apiGroups"] = .strings(groups) }
@@ -82,7 +82,7 @@ public struct PolicyRule: Hashable, Sendable {
     return has(qualified, list) || list.contains(exactly: "*/\(subresource)")
   }
 
-  /// A star at the end stands for every rest.
+  /// Matches a path against a pattern, in which a trailing `*` matches any suffix.
   static func path(_ pattern: String, covers path: String) -> Bool {
     if pattern == "*" || pattern.hasBytes(of: path) { return true }
     guard pattern.utf8.last == UInt8(ascii: "*") else { return false }

@@ -4,15 +4,16 @@ import ReconcilerKit
 import Schemas
 
 extension AdmissionChain {
-  /// Says why a binding's params cannot be had.
+  /// The reason why a binding's params cannot be resolved.
   private struct MissingParams: Error {
     let text: String
   }
 
-  /// A policy that denied the reviews of access would shut out every client that asks them first.
+  /// The groups that policies do not apply to. Denying access reviews would lock out every client
+  /// that depends on them.
   private static let exemptGroups = ["authentication.k8s.io", "authorization.k8s.io"]
 
-  /// One evaluation of a policy: for one binding, and one of its params.
+  /// One evaluation of a policy, for one binding and one of its params.
   struct Invocation {
     let policy: Policy
     let binding: PolicyBinding
@@ -100,7 +101,7 @@ extension AdmissionChain {
     }
     var calls: [Invocation] = []
     for binding in bindings where try self.version(for: binding.filter) != nil {
-      // Only an API server's view is sure to hold the roles, and the params of any kind.
+      // Only an API server's view is guaranteed to contain the roles, and params of any kind.
       let lacksParams = binding.params != nil && paramKind.map(cachedKinds.contains) == false
       guard server != nil || !(policy.usesAuthorizer || lacksParams) else {
         throw Self.delegationError(of: policy)
@@ -131,7 +132,7 @@ extension AdmissionChain {
     return created
   }
 
-  /// Returns params as a client reads them in the version that the policy names.
+  /// Returns params as a client would read them, in the version that the policy specifies.
   private func clientView(_ params: StoredObject?, as kind: Kind?) throws(Rejection) -> JSONObject?
   {
     guard let json = params?.versionedJSON, let kind else { return nil }
@@ -142,7 +143,8 @@ extension AdmissionChain {
     .needsAPIServer(for: "\(policy.kindName) '\(policy.name)'")
   }
 
-  /// The policy is evaluated once for each. If it has no params, that is once with nil.
+  /// Returns the params objects. The policy is evaluated once for each, or once with nil if it has
+  /// no params.
   private func params(
     of kind: Kind?, _ reference: PolicyBinding.ParamReference?
   ) throws(MissingParams) -> [StoredObject?] {

@@ -8,18 +8,16 @@ extension AdmissionChain {
 
   /// Applies the mutating policies and then the webhooks, and returns the resulting object.
   ///
-  /// - Parameters:
-  ///   - notes: gets the webhooks' warnings and audit annotations.
-  ///   - settle: runs after each patch, and sets the defaults of what the patch has added.
-  ///   - readmit: runs between the rounds if the object has changed, so that an injected container
-  ///     gets its token and its limits.
-  /// - Returns: the request's object, which is nil for a deletion.
-  /// - Throws: a webhook's denial, or the call that has to be made first.
+  /// `notes` receives the webhooks' warnings and audit annotations. `applyDefaults` runs after each
+  /// patch, and sets the defaults of the added fields. `readmit` runs between the rounds if the
+  /// object has changed, so that an injected container gets its token and its limits.
+  /// - Returns: the request's object, which is nil for a delete.
+  /// - Throws: a webhook's denial, or the call that must be made first.
   mutating func mutate(
     notes: inout AdmissionNotes, applyDefaults: Edit = { _ in }, readmit: Edit = { _ in }
   ) throws(Rejection) -> JSONObject? {
     let (policies, webhooks) = (view.admission.mutatingPolicies.bound, view.admission.mutating)
-    // These have seen the object as it is now, and ask to see it again if it changes.
+    // The steps that have seen the current object, and must be reinvoked if it changes.
     var current: [Int] = []
     var outdated: Set<Int> = []
     for round in 0...1 {
@@ -95,7 +93,8 @@ extension AdmissionChain {
     return object == original ? nil : try unversioned(object)
   }
 
-  /// All of them are called at once. Of several refusals the first by the webhooks' order counts.
+  /// Evaluates the validating webhooks, which are called concurrently. If several deny the request,
+  /// the first in webhook order is reported.
   func evaluateValidatingWebhooks(notes: inout AdmissionNotes) throws(Rejection) {
     var responses: [(Webhook, WebhookResponse)] = []
     var missing: [WebhookCall] = []
@@ -120,7 +119,7 @@ extension AdmissionChain {
     if let firstRejection { throw firstRejection }
   }
 
-  /// Returns the request as the webhook is to see it, or nil if it is not for this webhook.
+  /// Returns the request in the webhook's version, or nil if the webhook does not match it.
   private func match(_ webhook: Webhook) throws(Rejection) -> VersionedRequest? {
     guard let version = try version(for: webhook.filter) else { return nil }
     let versioned = try versioned(version)
@@ -138,8 +137,8 @@ extension AdmissionChain {
     return versioned
   }
 
-  /// Returns the patch of an answer that lets the request pass. A failure that is ignored is noted
-  /// for the audit log under the key `failedOpenKey`.
+  /// Returns the patch of a response that allows the request. An ignored failure is recorded in the
+  /// audit annotation `failedOpenKey`.
   private static func handle(
     _ response: WebhookResponse, of webhook: Webhook, failedOpenKey: String,
     _ notes: inout AdmissionNotes

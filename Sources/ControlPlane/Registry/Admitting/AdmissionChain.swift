@@ -4,24 +4,24 @@ import Objects
 public import ReconcilerKit
 import Schemas
 
-/// Leads one request past the cluster's webhooks and policies.
+/// Runs one request through the cluster's admission webhooks and policies.
 ///
-///     mutate: policies, webhooks --> built-in admission again --> those that ask for it again
-///     judge:  policies --> validating webhooks side by side
+///     mutate:   policies, webhooks --> built-in admission again --> reinvocations
+///     validate: policies --> validating webhooks, concurrently
 ///
-/// Nothing here waits. If an answer is missing, `Rejection.awaitsWebhooks` is thrown. The API
-/// server makes the calls and runs the whole write again, against whatever view it has by then.
-/// That run finds the answers in its context, unless the questions have changed.
+/// The chain never blocks. If a response is missing, it throws `Rejection.awaitsWebhooks`. The API
+/// server then makes the calls and reruns the whole write against its current view. That run finds
+/// the responses in its context, unless the requests have changed.
 public struct AdmissionChain {
   var request: AdmissionRequest
   let view: ClusterView
   let server: AdmissionContext.Server?
   /// See `AdmissionContext.cachedKinds`.
   var cachedKinds: Set<Kind> = []
-  /// The request's objects are in this version, which need not be the client's.
+  /// The API version of the request's objects, which may differ from the client's.
   private let objectVersion: Kind
 
-  /// Returns nil if the cluster has nothing that could be asked about the request.
+  /// Returns nil if no webhook or policy can apply to the request.
   public init?(
     _ request: AdmissionRequest, in view: ClusterView, server: AdmissionContext.Server?
   ) {
@@ -36,8 +36,8 @@ public struct AdmissionChain {
       view.versions(of: request.resource).first { $0.apiVersion == apiVersion } ?? request.resource
   }
 
-  /// Mutates and judges a request that no registry stores as it is, such as a Scale or an Eviction.
-  /// Returns its object as the webhooks leave it.
+  /// Mutates and validates a request whose object is not stored as such, for example a Scale or an
+  /// Eviction. Returns the mutated object.
   public mutating func admitDocument(
     notes: inout AdmissionNotes
   ) throws(Rejection) -> JSONObject? {
@@ -46,7 +46,7 @@ public struct AdmissionChain {
     return object
   }
 
-  /// Asks the policies, then the validating webhooks. A policy's denial saves the calls.
+  /// Evaluates the policies, then the validating webhooks. A denial by a policy avoids the calls.
   func validate(notes: inout AdmissionNotes) throws(Rejection) {
     try evaluatePolicies(notes: &notes)
     try evaluateValidatingWebhooks(notes: &notes)
@@ -54,7 +54,8 @@ public struct AdmissionChain {
 
   // MARK: - Matching
 
-  /// Returns the version in which a webhook or a policy wants the request, or nil if it does not.
+  /// Returns the version in which a webhook or policy matches the request, or nil if it does not
+  /// match.
   func version(for filter: RequestFilter) throws(Rejection) -> Kind? {
     guard let version = filter.version(for: request, among: view.versions(of: request.resource)),
       filter.selectsObject(of: request)
@@ -65,7 +66,7 @@ public struct AdmissionChain {
     return filter.namespaceSelector.matches(labels) ? version : nil
   }
 
-  /// Returns nil for an object of the whole cluster, which every namespace selector takes.
+  /// Returns nil for a cluster-scoped object, which every namespace selector matches.
   private func namespaceLabels() throws(Rejection) -> [String: String]? {
     if request.resource == .namespace, let object = request.object ?? request.oldObject {
       return ObjectMeta(of: object).labels
@@ -90,12 +91,12 @@ public struct AdmissionChain {
     return VersionedRequest(result, in: version)
   }
 
-  /// Returns an object that a webhook has patched in the version that the chain holds.
+  /// Converts an object that a webhook has patched back to the version of the request's objects.
   func unversioned(_ object: JSONObject) throws(Rejection) -> JSONObject {
     request.documentKind == nil ? try converted(object, to: objectVersion) : object
   }
 
-  /// Returns the object in another version of its kind. Admission converts nowhere else.
+  /// Converts the object to another version of its kind. All conversions in admission happen here.
   func converted(_ object: JSONObject, to version: Kind) throws(Rejection) -> JSONObject {
     guard version.custom?.needsWebhook(from: object["apiVersion"]?.string) == true else {
       return KindVersion.served(object, as: version)

@@ -3,7 +3,7 @@ public import Objects
 public import ReconcilerKit
 import Schemas
 
-/// What admission asks about kinds and their versions.
+/// Lookups of kinds and their versions for admission.
 extension ClusterView {
   /// Returns all versions in which a resource is served. `matchPolicy: Equivalent` chooses among
   /// them.
@@ -14,13 +14,13 @@ extension ClusterView {
   private static let builtInVersions = Dictionary(
     grouping: ResourceTable.kubernetes.resources.map(\.kind), by: { $0 })
 
-  /// Returns the kind that a policy's `paramKind` names, or nil if no such objects are kept.
+  /// Returns the kind for a policy's `paramKind`, or nil if it is not a stored kind.
   func storedKind(apiVersion: String, name: String) -> Kind? {
     let resource = types.table.resource(apiVersion: apiVersion, kind: name)
     return resource?.storedKind == nil ? nil : resource?.kind
   }
 
-  /// These are the kinds of the params that the cluster's policies read.
+  /// The kinds of the params that the cluster's policies read.
   public var paramKinds: Set<Kind> {
     let named = (admission.validatingPolicies.bound + admission.mutatingPolicies.bound).compactMap(
       \.policy.paramKind)
@@ -29,7 +29,7 @@ extension ClusterView {
 }
 
 extension StoredObject {
-  /// This is the object as a client reads it, with its resourceVersion.
+  /// The object as a client reads it, with its resourceVersion.
   public var versionedJSON: JSONObject { json.atVersion(of: self) }
 }
 

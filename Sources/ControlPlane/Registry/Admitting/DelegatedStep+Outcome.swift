@@ -4,11 +4,11 @@ import Objects
 public import ReconcilerKit
 
 extension DelegatedStep {
-  /// What an API server has made of a step.
+  /// The result of an API server's admission of a step.
   public enum Outcome: Hashable, Sendable {
-    /// The writer hands this in as `Step.admitted`.
+    /// The writer passes this transaction as `Step.admitted`.
     case admitted(ObjectTransaction)
-    /// An object that the step replaces has changed, so the writer has to plan again.
+    /// An object that the step replaces has changed, so the writer must plan again.
     case outdated
     case rejected(Rejection)
 
@@ -29,7 +29,7 @@ extension DelegatedStep {
       }
     }
 
-    /// Returns the body of an answer of success. `transaction` is nil for an outdated step.
+    /// Returns the body of a successful response. `transaction` is nil for an outdated step.
     public static func body(of transaction: ObjectTransaction?) -> Bytes {
       var json = JSONObject()
       guard let transaction else {

@@ -4,20 +4,20 @@ import Objects
 public import ReconcilerKit
 public import Schemas
 
-/// A step that its writer cannot turn into a Txn by itself, because a webhook or a policy has to be
-/// asked that only an API server can ask.
+/// A step that its writer cannot convert to a Txn itself, because it needs a webhook or policy that
+/// only an API server can evaluate.
 ///
 ///     writer --intents--> API server --> webhooks and policies
 ///     writer <--compares and writes--'
-///        `--> one Txn: those, and the writer's fence, guards and event
+///        `--> one Txn: those, plus the writer's fence, guards and event
 ///
-/// The API server writes nothing. So the write stays within the writer's own role in the store, and
-/// a lost answer leaves no doubt about what has happened.
+/// The API server writes nothing. The write thus stays within the writer's own store permissions,
+/// and a lost response has no side effects.
 public struct DelegatedStep: Hashable, Sendable {
-  /// The body is posted to this path.
+  /// The API server path to which the body is posted.
   public static let path = "/keelson/v1/admission"
 
-  /// This is JSON. An object that is replaced is named by its key and its revision.
+  /// The JSON request body. A replaced object is identified by its key and revision.
   public let body: Bytes
 
   public init(_ step: Step, of registry: ObjectRegistry, manager: FieldManager?) {
@@ -44,7 +44,7 @@ public struct DelegatedStep: Hashable, Sendable {
     }
     switch intent {
     case .create(let kind, let object):
-      // The key of any object of the kind names the kind.
+      // The kind is encoded as the key of a placeholder object.
       let key = ObjectKey(kind, namespace: kind.isNamespaced ? "any" : "", name: "any")
       return [
         "verb": "create", "key": .string(StoreKey.object(key).bytes.text), "value": .object(object),
@@ -67,11 +67,11 @@ public struct DelegatedStep: Hashable, Sendable {
 }
 
 extension DelegatedStep {
-  /// The step as an API server reads it.
+  /// The step as parsed by an API server.
   public struct Received {
     public let registry: ObjectRegistry
     public let manager: FieldManager?
-    /// It is nil if an object that the step replaces has changed since.
+    /// Nil if an object that the step replaces has changed since.
     public let intents: [Intent]?
 
     /// Throws `Rejection.badRequest` for a body that no writer of this version sends.
@@ -114,7 +114,7 @@ extension DelegatedStep {
       guard let stored = view[key], stored.modRevision == json["revision"]?.int64 else {
         return nil
       }
-      // The writer may have seen a custom object in another version than it is stored in.
+      // The writer may have read a custom object in a version other than its storage version.
       let seen = view.types[key.kind]?.kinds.first { $0.version == json["version"]?.string }
       let old =
         seen.map { stored.retyped(as: $0, $0.custom?.served(stored.json) ?? stored.json) }

@@ -5,15 +5,15 @@ import Objects
 import ReconcilerKit
 
 extension ObjectRegistry {
-  /// Gives a new or changed Service its families, address and ports, each taken by a key of its own
-  /// in the same Txn: of two who take the same, the store refuses one. What the Service holds no
-  /// longer is released (kube-apiserver registry/core/service/storage). Gives the writes that
-  /// belong after the Service's.
+  /// Allocates the IP families, addresses and node ports of a new or changed Service, and releases
+  /// those that it no longer uses (kube-apiserver registry/core/service/storage). Each is reserved
+  /// by its own key in the same Txn, so the store rejects a duplicate. Returns the writes that
+  /// follow the Service's.
   ///
-  /// Kubernetes repairs allocations that lost their Service, as it writes the two one after the
-  /// other. Only an unreadable Service leaves one: what a Service holds is a function of its
-  /// spec (`ServiceAllocations`), and every Txn that makes, changes or removes a spec compares the
-  /// Service and writes just what that function gains and loses.
+  /// Kubernetes writes allocations and Services separately, and must repair leaks. Here only an
+  /// unreadable Service can leak one: its allocations are a function of its spec
+  /// (`ServiceAllocations`), and every Txn that changes a spec compares the Service and writes
+  /// exactly the difference.
   func allocate(
     for key: ObjectKey, _ object: inout JSONObject, replacing old: JSONObject? = nil,
     in view: ClusterView, _ context: inout PlanContext, _ transaction: inout ObjectTransaction
@@ -59,14 +59,14 @@ extension ObjectRegistry {
     for key in ServiceAllocations(object["spec"]?.object ?? JSONObject()).keys {
       transaction.writes.append(.delete(key: key))
     }
-    // A later Service of this name must not lead to these addresses. Only here is it known that
-    // hand-written Endpoints have lost their Service, and do not wait for one.
+    // A later Service of this name must not route to these addresses. Only here is it known that
+    // manually created Endpoints have lost their Service, rather than waiting for one.
     let endpoints = ObjectKey(.endpoints, namespace: serviceKey.namespace, name: serviceKey.name)
     transaction.writes.append(.delete(key: .object(endpoints)))
   }
 }
 
-/// What a Service holds of the cluster's addresses and ports.
+/// The cluster IPs and node ports that a Service holds.
 struct ServiceAllocations {
   private(set) var addresses: [String] = []
   private(set) var ports: [Int64] = []
@@ -75,7 +75,7 @@ struct ServiceAllocations {
     let spec = ServiceSpecFields(json)
     if spec.needsAddress, !spec.isHeadless {
       for text in spec.addresses {
-        // However it is written, an address is given once.
+        // Different spellings of an address count as one.
         let address = AddressLiteral(text)?.text ?? text
         if !addresses.contains(address) { addresses.append(address) }
       }
@@ -92,7 +92,7 @@ struct ServiceAllocations {
   }
 }
 
-/// One Service on its way to what it asks for.
+/// Allocates the addresses and node ports of one Service.
 struct ServiceAllocator {
   let ranges: ServiceRanges
   let key: ObjectKey
@@ -114,7 +114,7 @@ struct ServiceAllocator {
     self.view = view
   }
 
-  /// What is wrong with what it asks for; throws where nothing is left.
+  /// Fills in the spec, and returns its validation errors. Throws if a range is exhausted.
   mutating func fill(_ random: inout PRNG) throws(Rejection) -> [FieldError] {
     let errors = try addresses(&random)
     guard errors.isEmpty else { return errors }
@@ -150,7 +150,7 @@ struct ServiceAllocator {
 
   // MARK: - Addresses
 
-  /// Checks the addresses that the Service asks for, and draws one for each further family.
+  /// Validates the requested addresses, and allocates one for each remaining family.
   private mutating func addresses(
     _ random: inout PRNG
   ) throws(Rejection) -> [FieldError] {
@@ -158,7 +158,7 @@ struct ServiceAllocator {
     guard read.needsAddress, !read.isHeadless else { return [] }
     var addresses = read.addresses
     for (index, family) in read.families.enumerated() {
-      // A Service may keep an address of a family that the cluster has lost.
+      // A Service may retain an address of a family that the cluster no longer has.
       let networks = IPFamily(rawValue: family).map(ranges.networks(of:)) ?? []
       guard !networks.isEmpty else { continue }
       if index >= addresses.count {
@@ -183,7 +183,7 @@ struct ServiceAllocator {
     return []
   }
 
-  /// Says why an address that the Service asks for is not to be had.
+  /// Returns the reason why a requested address cannot be allocated, if any.
   private func rejectionReason(of text: String, in networks: [IPRange]) -> String? {
     let address = IPAddress(literal: text)
     if let address, previous.addresses.contains(address.description) { return nil }
@@ -203,8 +203,8 @@ struct ServiceAllocator {
     var errors: [FieldError] = []
     var own = Set(ServiceAllocations(spec).ports)
     var ports = read.ports
-    // Ports of a new Service with one number, by TCP and by UDP, share a node port; those with
-    // another number have another one (initNodePorts). Later changes are free to differ.
+    // On a new Service, TCP and UDP ports with the same number share a node port, and other ports
+    // must not (initNodePorts). Updates are not restricted in this way.
     var shared: [Int64: Int64] = [:]
     for port in read.ports where isNew {
       guard let number = port["port"]?.int64, let requested = port["nodePort"]?.int64,
@@ -246,7 +246,7 @@ struct ServiceAllocator {
     return errors
   }
 
-  /// Why a port that the Service asks for is not to be had.
+  /// Returns the reason why a requested node port cannot be allocated, if any.
   private func rejectionReason(of port: Int64) -> String? {
     if previous.ports.contains(port) { return nil }
     guard ranges.nodePorts.contains(port) else {
@@ -269,7 +269,7 @@ struct ServiceAllocator {
 }
 
 extension FieldError {
-  /// Refuses a field of the spec. The value is written as Go prints it.
+  /// Returns an error for an invalid spec field. The value is formatted as Go prints it.
   static func invalidSpec(_ field: String, _ value: String, _ detail: String) -> FieldError {
     FieldError(path: "spec.\(field)", type: .invalid, value: value, detail: detail)
   }

@@ -3,16 +3,16 @@ import JSON
 import ObjectRules
 import Objects
 
-/// Settles a Service's `ipFamilyPolicy` and `ipFamilies`, from what it asks for and what the
-/// cluster has (kube-apiserver's initIPFamilies).
+/// Resolves a Service's `ipFamilyPolicy` and `ipFamilies` from its spec and the cluster's IP
+/// families (kube-apiserver's initIPFamilies).
 ///
-/// Only the policy moves a Service between one family and two, so that no client which overlooks
-/// the second address gives it up by accident. The spec has passed validation.
+/// Only the policy switches a Service between single-stack and dual-stack, so that a client that
+/// ignores the second address cannot release it by accident. The spec has passed validation.
 struct ServiceFamilies {
   private(set) var spec: JSONObject
-  /// It is empty for a new Service.
+  /// The previous spec. Empty for a new Service.
   private let before: JSONObject
-  /// The families that the cluster has ranges for, its first one first.
+  /// The families that the cluster has ranges for, primary first.
   private let configured: [String]
 
   init(_ spec: JSONObject, replacing before: JSONObject, configured: [IPFamily]) {
@@ -25,13 +25,14 @@ struct ServiceFamilies {
   private var policy: String? { spec["ipFamilyPolicy"]?.string }
   private var isSingle: Bool { policy == "SingleStack" }
 
-  /// A Service with neither an address nor a selector may have any family, because others say
-  /// where it leads.
+  /// Whether the Service is headless and has no selector. It may then have any family, because its
+  /// endpoints are managed externally.
   private var allowsAnyFamily: Bool {
     parsed.isHeadless && spec["selector"]?.object?.isEmpty != false
   }
 
-  /// A Service that merely prefers two families stays as it is when the cluster gains or loses one.
+  /// Whether a PreferDualStack Service is unchanged. It keeps its families when the cluster gains
+  /// or loses one.
   private var keepsPreference: Bool {
     policy == "PreferDualStack"
       && ["type", "ipFamilyPolicy", "ipFamilies", "clusterIPs"].allSatisfy {
@@ -39,7 +40,7 @@ struct ServiceFamilies {
       }
   }
 
-  /// Completes the spec, or returns what is wrong with it.
+  /// Completes the spec, or returns its validation errors.
   mutating func resolve() -> [FieldError] {
     guard parsed.needsAddress, !keepsPreference else { return [] }
     if policy == nil {
@@ -58,14 +59,14 @@ struct ServiceFamilies {
     return []
   }
 
-  /// A user who sets the policy need not shorten the lists too.
+  /// Truncates unchanged lists, so that a user only needs to set the policy.
   private mutating func dropSecondFamily() {
     for field in ["clusterIPs", "ipFamilies"] where spec[field] == before[field] {
       if let first = spec[field]?[0] { spec[field] = [first] }
     }
   }
 
-  /// Complains of lists that are too long for the policy, or were shortened against it.
+  /// The errors for lists that are too long for the policy, or were shortened in violation of it.
   private var policyConflicts: [FieldError] {
     let lists = [
       (field: "clusterIPs", one: "cluster IP", many: "cluster IPs"),
@@ -83,7 +84,7 @@ struct ServiceFamilies {
     }
   }
 
-  /// Names the families of the addresses that the user has chosen.
+  /// Sets the families from the addresses that the user has chosen.
   private mutating func inferFromAddresses() -> [FieldError] {
     for (index, text) in parsed.addresses.enumerated().dropFirst(parsed.families.count) {
       guard let family = IPAddress(literal: text)?.family.rawValue else { continue }

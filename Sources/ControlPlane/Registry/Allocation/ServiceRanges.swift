@@ -4,25 +4,26 @@ import ObjectRules
 public import Objects
 public import ReconcilerKit
 
-/// Where the addresses and node ports of Services come from (kube-apiserver's
-/// `--service-cluster-ip-range` and `--service-node-port-range`), and how free ones are drawn.
+/// The ranges for Service addresses and node ports (kube-apiserver's `--service-cluster-ip-range`
+/// and `--service-node-port-range`), and the selection of free ones.
 public struct ServiceRanges: Equatable, Sendable {
   public let ipv4: IPRange
   /// Only a dual-stack cluster has this range.
   public var ipv6: IPRange?
   public let nodePorts: ClosedRange<Int64>
-  /// The ranges of the other ServiceCIDRs from which new addresses may come.
+  /// The ranges of the additional ServiceCIDRs from which addresses may be allocated.
   private var added: [IPRange] = []
 
   /// The ServiceCIDR `kubernetes`. All writers of Services read the IPv6 range from it, so they
-  /// agree without being told.
+  /// agree without configuration.
   public static let published = ObjectKey(.serviceCIDR, name: "kubernetes")
 
-  /// Free addresses are drawn from so many at the start of a range. A /64 has too many to count.
+  /// Addresses are only allocated from this many at the start of a range, because a /64 is too
+  /// large to scan.
   private static let allocatableAddressesMax: UInt128 = 1 << 24
 
-  /// A network of another form, one of less than four addresses, or ports beyond 1...65535 are
-  /// programmer errors: flags are checked where they are read.
+  /// `network` must be an IPv4 CIDR with at least four addresses, and the ports must be in
+  /// 1...65535. Flags are validated when they are parsed.
   public init(network: String = "10.96.0.0/16", nodePorts: ClosedRange<Int64> = 30000...32767) {
     guard let range = IPRange(network), range.family == .v4, range.prefixLength <= 30 else {
       preconditionFailure("an IPv4 network of at least four addresses")
@@ -35,10 +36,10 @@ public struct ServiceRanges: Equatable, Sendable {
   /// One range for each of the cluster's families, IPv4 first.
   public var networks: [IPRange] { [ipv4, ipv6].compactMap(\.self) }
 
-  /// The first address is the API server's own (Service `kubernetes`).
+  /// The first address, reserved for the API server (Service `kubernetes`).
   public var apiServerAddress: String { ipv4.first.advanced(by: 1).description }
 
-  /// The tenth address is the name server's (Service `kube-dns`).
+  /// The tenth address, reserved for the DNS server (Service `kube-dns`).
   public var nameServerAddress: String { ipv4.first.advanced(by: 10).description }
 
   /// Returns the ranges that addresses of a family come from, in the order in which they are used.
@@ -69,9 +70,9 @@ public struct ServiceRanges: Equatable, Sendable {
     }.compactMap { IPRange($0) }.filter { $0.last.bits - $0.first.bits > 1 }
   }
 
-  /// A free address; nil where all are taken. The first part of the range is for those who choose
-  /// an address themselves, and is drawn from last (KEP-3070). The first and the tenth address of
-  /// the default range are never drawn.
+  /// Returns a free address, or nil if the range is full. The first part of the range is meant for
+  /// static assignment, and is used last (KEP-3070). The first and the tenth address of the default
+  /// range are never returned.
   static func freeAddress(
     in range: IPRange, isDefault: Bool = true, _ random: inout PRNG, isAllocated: (String) -> Bool
   ) -> String? {
@@ -83,7 +84,7 @@ public struct ServiceRanges: Equatable, Sendable {
     }.map(text)
   }
 
-  /// A free port, drawn in the same way (KEP-3668).
+  /// Returns a free port, selected in the same way (KEP-3668).
   func freePort(_ random: inout PRNG, isAllocated: (Int64) -> Bool) -> Int64? {
     let offset = nodePorts.count < 16 ? 0 : min(max(16, nodePorts.count / 32), 128)
     let first = nodePorts.lowerBound
@@ -92,7 +93,7 @@ public struct ServiceRanges: Equatable, Sendable {
     }.map { first + Int64($0) }
   }
 
-  /// Beginning at a random place, so that nearly full ranges cost one walk.
+  /// Scans from a random index, so that a nearly full range costs one pass.
   private static func freeIndex(
     _ count: Int, reserved: Int, _ random: inout PRNG, where isFree: (Int) -> Bool
   ) -> Int? {
@@ -117,7 +118,7 @@ extension IPRange {
 }
 
 extension IPAddress {
-  /// Reads every spelling that the API's older fields take.
+  /// Parses every spelling that the API's legacy fields accept.
   init?(literal text: String) {
     self.init(AddressLiteral(text)?.text ?? text)
   }

@@ -3,22 +3,22 @@ public import JSON
 public import Objects
 public import ReconcilerKit
 
-/// One object of a manifest: what a user wants, and where it is written.
+/// One object in a manifest file, with its source location.
 public struct Manifest: Sendable {
-  /// As it is kept.
+  /// The kind, in its storage version.
   public let kind: Kind
-  /// The version that the manifest speaks, of the same kind.
+  /// The same kind, in the API version that the manifest uses.
   public let served: Kind
-  /// Empty for kinds without namespaces.
+  /// Empty for cluster-scoped kinds.
   public let namespace: String
   public let name: String
-  /// As it was written, with its namespace, in the served version.
+  /// The object as written, with its namespace set, in the served version.
   public let json: JSONObject
   public let source: Source
 
   /// The text that an object was read from.
   public struct Source: Sendable {
-    /// As the user named it; `-` is the standard input.
+    /// The file name as the user gave it. `-` is the standard input.
     public let file: String
     public let positions: FieldPositions
     let text: ManifestText
@@ -31,12 +31,12 @@ public struct Manifest: Sendable {
   public var key: ObjectKey { ObjectKey(kind, namespace: namespace, name: name) }
 }
 
-/// Why a manifest is refused: file, line, path and what was expected. Where the text itself shows
-/// the cause, the place is the cause's, and it is told first.
+/// The reason why a manifest is rejected: file, line, field path and message. If the source text
+/// shows a root cause, its position is used and it is reported first.
 public struct ManifestProblem: Error, Equatable, Sendable {
   public var file: String
   public var position: TextPosition
-  /// The field; empty where the object as a whole is meant.
+  /// The field path, or empty for the object itself.
   public var path: String
   public var text: String
 
@@ -52,7 +52,7 @@ public struct ManifestProblem: Error, Equatable, Sendable {
       file: source.file, position: source.positions.position(of: path), path: path, text: text)
   }
 
-  /// With the cause that the text shows, if it does.
+  /// Returns the problem with a root cause prepended, if there is one.
   func because(of cause: ManifestText.Cause?) -> ManifestProblem {
     guard let cause else { return self }
     let consequence = path.isEmpty ? text : "\(path): \(text)"
@@ -62,7 +62,7 @@ public struct ManifestProblem: Error, Equatable, Sendable {
 }
 
 extension ManifestProblem: CustomStringConvertible {
-  /// `web.yaml:5:3: spec.replicas: expected a whole number`
+  /// The problem in the form `web.yaml:5:3: spec.replicas: expected a whole number`.
   public var description: String {
     let location = "\(file == "-" ? "standard input" : file):\(position.line):\(position.column): "
     return location + (path.isEmpty ? "" : path + ": ") + text
@@ -70,7 +70,7 @@ extension ManifestProblem: CustomStringConvertible {
 }
 
 extension Manifest.Source {
-  /// Why a value is not what it should be, where its text shows that.
+  /// Returns the root cause of an invalid value, if its source text shows one.
   func cause(ofBadValueAt path: String, isName: Bool = false) -> ManifestText.Cause? {
     guard !path.isEmpty, let value = positions.value(of: path) else { return nil }
     return text.cause(ofBadValueAt: value.start, lastLine: value.lastLine, isName: isName)
@@ -78,13 +78,14 @@ extension Manifest.Source {
 }
 
 extension Rejection {
-  /// The problems of a manifest that the registry refuses: one for each bad field, at its line.
+  /// Returns the problems of a manifest that the registry rejected: one per invalid field, at its
+  /// line.
   public func problems(of manifest: Manifest) -> [ManifestProblem] {
     guard case .invalid(let kind, let name, let errors) = self else {
       return [ManifestProblem(manifest.source, message)]
     }
     return errors.map { error in
-      // The last applied manifest is an annotation, and the longest of them.
+      // The last applied manifest is stored in an annotation, and is the largest one.
       let advice =
         error.type == .tooLong && error.path == "metadata.annotations"
         ? "; client-side apply stores the manifest in an annotation, so use --server-side" : ""
@@ -95,7 +96,7 @@ extension Rejection {
       guard error.type == .invalid || error.type == .unsupported, let value = error.value,
         let cause = manifest.source.cause(ofBadValueAt: error.path, isName: true)
       else { return problem }
-      // A map may hold more than the bad entry: what was refused must show the cause, too.
+      // A map may have other entries, so the cause must also appear in the rejected value.
       let quoted = GoText.quoted(cause.found).dropFirst().dropLast()
       return value.contains(cause.found) || value.contains(quoted)
         ? problem.because(of: cause) : problem

@@ -4,10 +4,10 @@ import Objects
 public import ReconcilerKit
 public import Schemas
 
-/// Manifests of custom kinds, whose definitions may be among the same manifests.
+/// Support for manifests of custom kinds, whose CRDs may be among the same manifests.
 extension ManifestApply {
-  /// Returns the types that there will be once the definitions among these manifests are applied
-  /// to a view of the stored ones. A definition that is refused is left out.
+  /// Returns the API types after the CRDs among these manifests are applied to the view. Rejected
+  /// CRDs are omitted.
   public func types(
     after manifests: [Manifest], in view: ClusterView, context: PlanContext
   ) -> APITypes {
@@ -15,13 +15,13 @@ extension ManifestApply {
       .types
   }
 
-  /// Returns the Txn that grants a definition its names, as an API server does after it has written
-  /// one. It is nil where there is nothing to grant.
+  /// Returns the Txn that accepts a CRD's names, as an API server does after writing one. Nil if
+  /// there is nothing to accept.
   public static func establishTransaction(
     of name: String, in view: ClusterView, _ context: PlanContext
   ) -> ObjectTransaction? {
     var context = context
-    // No API server is at hand to call webhooks, and the status follows from the spec alone.
+    // No API server is available to call webhooks, and the status depends only on the spec.
     context.admission.isExempt = true
     return CRDLifecycle.statusTransaction(of: name, in: view, ObjectRegistry(writer: ""), &context)
   }
@@ -37,8 +37,8 @@ extension ManifestApply {
     }
   }
 
-  /// Returns a manifest with its kind as the view defines it now, and the object that it is about
-  /// in the manifest's version.
+  /// Returns the manifest with its kind as the view now defines it, and the existing object in the
+  /// manifest's version.
   static func resolved(
     _ manifest: Manifest, in view: ClusterView
   ) throws(ManifestFailure) -> (Manifest, StoredObject?) {

@@ -4,20 +4,20 @@ public import Objects
 public import ReconcilerKit
 public import Schemas
 
-/// Makes objects as manifests want them, as kubectl does it.
+/// Creates or updates objects from manifests, like `kubectl apply`.
 ///
-/// Client-side apply keeps what the user last applied with the object, so that a field that the
-/// manifest no longer names goes, and a field that somebody else set stays. Server-side apply keeps
-/// account of who set which field instead.
+/// Client-side apply stores the last applied manifest with the object, so that fields removed from
+/// the manifest are deleted and fields set by others are preserved. Server-side apply tracks field
+/// ownership instead.
 public struct ManifestApply: Sendable {
   public let registry: ObjectRegistry
   public let mode: Mode
-  /// Whose the written fields become.
+  /// The field manager that owns the written fields.
   public let fieldManager: String
 
   public enum Mode: Equatable, Sendable {
     case clientSide
-    /// `force`: from other managers too.
+    /// With `force`, fields owned by other managers are taken over.
     case serverSide(force: Bool)
   }
 
@@ -28,23 +28,23 @@ public struct ManifestApply: Sendable {
     case appliedByServer = "serverside-applied"
   }
 
-  /// What applying one manifest takes.
+  /// The write that applies one manifest.
   public struct Change {
     public let intent: Intent
-    /// Without writes where nothing is to be changed.
+    /// Has no writes if nothing changes.
     public let transaction: ObjectTransaction
     public let outcome: Outcome
-    /// If this is set, an API server has to admit the change, and `transaction` is only a forecast.
+    /// If set, an API server must admit the change, and `transaction` is only a prediction.
     public var delegated: DelegatedStep?
   }
 
-  /// Where the last applied manifest is kept.
+  /// The annotation with the last applied manifest.
   public static let annotation = LastApplied.annotation
 
-  /// Namespaces that exist in every cluster, as kube-apiserver makes them.
+  /// The namespaces that kube-apiserver creates in every cluster.
   public static let systemNamespaces = ["default", "kube-node-lease", "kube-public", "kube-system"]
 
-  /// `fieldManager`: nil for kubectl's own name.
+  /// A nil `fieldManager` uses kubectl's name.
   public init(registry: ObjectRegistry, mode: Mode = .clientSide, fieldManager: String? = nil) {
     self.registry = registry
     self.mode = mode
@@ -52,7 +52,7 @@ public struct ManifestApply: Sendable {
       fieldManager ?? (mode == .clientSide ? "kubectl-client-side-apply" : "kubectl")
   }
 
-  /// What must be read before these manifests can be applied: each key once.
+  /// Returns the distinct keys that must be read before these manifests can be applied.
   public static func keys(of manifests: [Manifest]) -> [ObjectKey] {
     var keys: [ObjectKey] = []
     var seen: Set<ObjectKey> = []
@@ -69,7 +69,7 @@ public struct ManifestApply: Sendable {
     return keys
   }
 
-  /// What admission reads beside those keys: everything below these prefixes, each once.
+  /// Returns the distinct key prefixes that admission reads in addition to those keys.
   public func admissionPrefixes(of manifests: [Manifest]) -> [Bytes] {
     let namespaces = Set(manifests.map(\.namespace).filter { !$0.isEmpty }).sorted()
     var prefixes: [Bytes] = []
@@ -83,7 +83,8 @@ public struct ManifestApply: Sendable {
     return prefixes
   }
 
-  /// What is read for kinds that users make and reconcilers do not.
+  /// Returns the collections that are needed only for kinds that users create and reconcilers do
+  /// not.
   private static func additionalCollections(_ manifests: [Manifest]) -> [Collection] {
     let kinds = Set(manifests.map(\.kind))
     var collections: [Collection] = []
@@ -96,13 +97,13 @@ public struct ManifestApply: Sendable {
     return collections
   }
 
-  /// The account that the controller of accounts makes in each namespace, where a Pod is to run as
-  /// it and the view lacks it.
+  /// Returns the default service account if a Pod needs it and its controller has not created it
+  /// yet.
   public func missingAccount(of manifest: Manifest, in view: ClusterView) -> ObjectKey? {
     registry.awaitedAccount(of: manifest.json, manifest.kind, in: manifest.namespace, view)
   }
 
-  /// The system namespaces that these manifests need and the view lacks.
+  /// Returns the system namespaces that these manifests need and the view lacks.
   public static func missingNamespaces(
     for manifests: [Manifest], in view: ClusterView
   ) -> [String] {
@@ -120,7 +121,7 @@ public struct ManifestApply: Sendable {
     ])
   }
 
-  /// What applies one manifest to what the view has.
+  /// Computes the change that applies one manifest to the view.
   public func change(
     for manifest: Manifest, in view: ClusterView, context: inout PlanContext
   ) throws(ManifestFailure) -> Change {
@@ -156,8 +157,8 @@ public struct ManifestApply: Sendable {
     return Change(intent: intent, transaction: transaction, outcome: outcome, delegated: delegated)
   }
 
-  /// Returns the Txn as it would be without webhooks and policies, so that later manifests can be
-  /// checked against it. An object that is invalid is not refused here: a webhook may mend it.
+  /// Returns the Txn without webhooks and policies, so that later manifests can be checked against
+  /// it. An invalid object is not rejected here, because a webhook may fix it.
   private func forecast(
     of intent: Intent, in view: ClusterView, context: inout PlanContext
   ) -> ObjectTransaction {
@@ -167,7 +168,7 @@ public struct ManifestApply: Sendable {
       ?? ObjectTransaction()
   }
 
-  /// What kubectl itself warns of.
+  /// Returns the warnings that kubectl would print.
   public func warnings(about manifest: Manifest, in view: ClusterView) -> [String] {
     guard mode == .clientSide, let current = view[manifest.key],
       current.json["metadata"]?["annotations"]?[Self.annotation] == nil
@@ -180,26 +181,25 @@ public struct ManifestApply: Sendable {
     ]
   }
 
-  /// What is wrong with these manifests when they are applied one after the other to what the view
-  /// has. Nothing is written.
+  /// Returns the problems of applying these manifests in order to the view. Nothing is written.
   public func problems(
     of manifests: [Manifest], in view: ClusterView, context: PlanContext
   ) -> [ManifestProblem] {
     forecast(manifests, in: view, context).problems
   }
 
-  /// Returns the view as the manifests leave it, and what is wrong with those that it lacks.
+  /// Returns the view after applying the manifests, and the problems of those that failed.
   func forecast(
     _ manifests: [Manifest], in view: ClusterView, _ context: PlanContext
   ) -> (view: ClusterView, problems: [ManifestProblem]) {
     var problems: [ManifestProblem] = []
     var view = view
     var context = context
-    // Above every revision of the view, as the store's next ones would be.
+    // Higher than every revision in the view, like the store's next revisions.
     var revision = Int64.max / 2
     for manifest in manifests {
       if let account = missingAccount(of: manifest, in: view) {
-        // It comes by itself: whoever writes the Pod waits for it.
+        // The account is created automatically, and the writer of the Pod waits for it.
         revision += 1
         _ = view.put(Self.account(account, at: revision))
       }
@@ -236,7 +236,7 @@ public struct ManifestApply: Sendable {
 
   // MARK: - Merging
 
-  /// What the API server applies itself.
+  /// Merges with server-side apply.
   private static func applied(
     _ manifest: Manifest, to current: JSONObject?, by manager: FieldManager, force: Bool,
     at now: WallTime
@@ -253,21 +253,21 @@ public struct ManifestApply: Sendable {
     }
   }
 
-  /// kubectl's merge, in the version that the manifest speaks.
+  /// Merges with kubectl's three-way merge, in the manifest's API version.
   private static func merged(
     _ manifest: Manifest, into current: JSONObject?
   ) throws(ManifestFailure) -> JSONObject {
     let type = Schema.kubernetes.type(of: manifest.served)
     guard let current else {
       var desired = LastApplied.annotated(manifest.json)
-      // What a file of an older object remembers says nothing of a new one (kubectl's helper).
+      // A resourceVersion in the file does not apply to a new object (kubectl's helper).
       desired.edit("metadata") { $0["resourceVersion"] = nil }
       return KindVersion.stored(
         type?.decoded(desired, dropsNullEntries: true) ?? desired, of: manifest.kind)
     }
     let shown = KindVersion.served(current, as: manifest.served)
     let written = LastApplied.annotated(manifest.json)
-    // A null takes away what is there.
+    // Nulls are preserved, because a null deletes the existing field.
     let desired =
       type.map { written.keepingNulls(in: $0.decoded(written, dropsNullEntries: true)) } ?? written
     let patch = ThreeWayMerge.patch(
@@ -283,7 +283,7 @@ public struct ManifestApply: Sendable {
 }
 
 extension JSONObject {
-  /// `other` with those of this object's members that are null here and absent there.
+  /// Returns `other` plus the fields that are null in this object and absent in `other`.
   fileprivate func keepingNulls(in other: JSONObject) -> JSONObject {
     var result = other
     for member in members {
@@ -309,15 +309,15 @@ extension JSONValue {
   }
 }
 
-/// Why a manifest is not applied.
+/// The reason why a manifest was not applied.
 public enum ManifestFailure: Error, Equatable, Sendable {
   case rejected(Rejection)
-  /// By server-side apply.
+  /// Server-side apply failed.
   case notApplied(ApplyFailure)
 }
 
 extension ManifestFailure {
-  /// At the lines of the manifest.
+  /// Returns the problems, with their lines in the manifest.
   public func problems(of manifest: Manifest) -> [ManifestProblem] {
     switch self {
     case .rejected(let rejection): rejection.problems(of: manifest)

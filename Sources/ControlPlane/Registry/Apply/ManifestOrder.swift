@@ -1,14 +1,13 @@
 import Base
 import Objects
 
-/// The order in which manifests are applied: what others need goes first, whatever file it stands
-/// in.
+/// The order in which manifests are applied: dependencies first, regardless of their file.
 enum ManifestOrder {
-  /// Kinds without which the API server refuses an object, then those without which a pod waits, in
-  /// the order in which Helm installs them (helm/pkg/releaseutil kind_sorter.go).
+  /// The kinds that the API server requires first, then those that pods wait for, in Helm's install
+  /// order (helm/pkg/releaseutil kind_sorter.go).
   ///
-  /// Not in it, and so left where the user put them, are quotas, limits and disruption budgets:
-  /// what stands in front of them is not bound by them, as with kubectl.
+  /// Quotas, limit ranges and disruption budgets keep their position, so as with kubectl they do
+  /// not apply to the manifests before them.
   private static let first = [
     "namespaces", "customresourcedefinitions", "priorityclasses", "runtimeclasses",
     "storageclasses", "serviceaccounts", "secrets", "configmaps", "persistentvolumes",
@@ -16,7 +15,7 @@ enum ManifestOrder {
     "services", "ingressclasses",
   ]
 
-  /// These may refuse what comes behind them, or hand it to a server that does not run yet.
+  /// These kinds may reject later objects, or send them to a server that is not running yet.
   private static let last = [
     "apiservices", "mutatingwebhookconfigurations", "validatingwebhookconfigurations",
     "validatingadmissionpolicies", "validatingadmissionpolicybindings", "mutatingadmissionpolicies",
@@ -34,7 +33,7 @@ enum ManifestOrder {
 }
 
 extension ManifestApply {
-  /// The manifests in the order in which they are to be applied; those of one rank keep their own.
+  /// Returns the manifests in apply order. The sort is stable.
   public static func ordered(_ manifests: [Manifest]) -> [Manifest] {
     manifests.enumerated()
       .map { (rank: ManifestOrder.rank(of: $0.element.kind), place: $0.offset, $0.element) }

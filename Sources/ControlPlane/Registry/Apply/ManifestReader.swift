@@ -3,21 +3,22 @@ import JSON
 import Objects
 public import Schemas
 
-/// Reads manifests, YAML or JSON, with any number of documents and lists in a file. Goes on after a
-/// bad one, so that all that is wrong is told at once.
+/// Parses YAML or JSON manifests, with any number of documents and lists per file. Continues after
+/// an invalid one, so that all problems are reported together.
 public struct ManifestReader: Sendable {
-  /// Where an object goes that names no namespace.
+  /// The default namespace for objects that specify none.
   public let namespace: String
-  /// The user named it: an object that says another is refused, as kubectl does.
+  /// Whether the user specified the namespace. An object with another one is then rejected, as in
+  /// kubectl.
   public let isNamespaceGiven: Bool
-  /// Manifests may name the kinds of these types.
+  /// The API types that manifests may use.
   private let types: APITypes
-  /// In the order of the input.
+  /// The parsed manifests, in input order.
   public private(set) var manifests: [Manifest] = []
   public private(set) var problems: [ManifestProblem] = []
-  /// What is read, though hardly meant so.
+  /// Input that is accepted, but probably unintended.
   public private(set) var warnings: [ManifestProblem] = []
-  /// Kinds that are not kept, in the order in which they came first.
+  /// The kinds that Keelson does not store, in order of first appearance.
   public private(set) var unknownKinds: [UnknownKind] = []
 
   public init(
@@ -28,7 +29,7 @@ public struct ManifestReader: Sendable {
     self.isNamespaceGiven = isNamespaceGiven
   }
 
-  /// `file` names the text in problems.
+  /// `file` is the name to show in problems.
   public mutating func read(_ text: Bytes, file: String) {
     var text = text
     let documents: [YAMLDocument]
@@ -54,8 +55,7 @@ public struct ManifestReader: Sendable {
     }
   }
 
-  /// kubectl reads line by line, and each ends with a line break: it belongs to a `|` that ends the
-  /// file.
+  /// Adds a final line break, as kubectl does. It affects a `|` block at the end of the file.
   private static func terminated(_ text: Bytes) -> Bytes {
     text.array.last == 0x0A || text.isEmpty ? text : Bytes(text.array + [0x0A])
   }
@@ -81,7 +81,7 @@ public struct ManifestReader: Sendable {
   }
 
   private mutating func readList(_ list: JSONValue, _ source: Manifest.Source) {
-    // Nothing behind `items:` is a list of nothing.
+    // `items:` without a value is an empty list.
     if list["items"]?.isNull == true { return }
     guard let items = list["items"]?.array else {
       problems.append(ManifestProblem(source, path: "items", "expected a sequence of objects"))
@@ -121,8 +121,8 @@ public struct ManifestReader: Sendable {
 
   // MARK: - Fields
 
-  /// Holds the object against its type, strictly: a field that the type does not have is most often
-  /// a slip. What must be there, and which words a field may hold, the registry tells.
+  /// Checks the object strictly against its schema, because an unknown field is usually a typo. The
+  /// registry checks required fields and enum values.
   private mutating func matchesSchema(
     _ object: JSONObject, _ kind: Kind, _ source: Manifest.Source
   ) -> Bool {
@@ -217,7 +217,7 @@ public struct ManifestReader: Sendable {
     } else if meta?["namespace"] != nil {
       object.edit("metadata") { $0["namespace"] = nil }
     }
-    // A key of the store is made of both: what is no name must not become part of one.
+    // Both become part of a store key, so they must not contain a slash.
     for (path, text) in [("metadata.name", name), ("metadata.namespace", namespace)]
     where text.contains(byte: "/") {
       problems.append(
@@ -232,7 +232,7 @@ public struct ManifestReader: Sendable {
 }
 
 extension JSONValue {
-  /// For error texts.
+  /// The name of the JSON type, for error messages.
   var type: String {
     switch self {
     case .null: "null"

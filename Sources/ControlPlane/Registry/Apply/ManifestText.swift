@@ -1,12 +1,12 @@
 import Base
 import JSON
 
-/// A manifest's text, to find in it what a message should name: characters that look like others,
-/// templates that nobody has rendered, words that need quotes.
+/// A manifest's source text, in which to find the root causes of errors: look-alike characters,
+/// unrendered templates, and values that need quotes.
 struct ManifestText: Sendable {
-  /// UTF-8.
+  /// The text in UTF-8.
   private let text: [UInt8]
-  /// Where each line begins.
+  /// The offset at which each line starts.
   private let starts: [Int]
 
   init(_ bytes: Bytes) {
@@ -15,17 +15,17 @@ struct ManifestText: Sendable {
     starts = [0] + text.indices.filter { text[$0] == 0x0A }.map { $0 + 1 }
   }
 
-  /// What made a text other than it looks, and where it stands.
+  /// A root cause in the source text, and its position.
   struct Cause: Equatable {
     let position: TextPosition
-    /// The characters themselves.
+    /// The offending characters.
     let found: String
     let text: String
   }
 
   // MARK: - Lines
 
-  /// The characters of a line, from 1; none beyond the last.
+  /// Returns the characters of a line, numbered from 1. Empty beyond the last line.
   private func line(_ number: Int) -> [Unicode.Scalar] {
     guard (1...starts.count).contains(number) else { return [] }
     let end = number < starts.count ? starts[number] - 1 : text.count
@@ -35,7 +35,7 @@ struct ManifestText: Sendable {
     return line
   }
 
-  /// The rest of a line, up to a comment.
+  /// Returns the rest of a line, up to a comment.
   private func rest(from position: TextPosition) -> ArraySlice<Unicode.Scalar> {
     let line = line(position.line)
     var end = min(position.column - 1, line.count)
@@ -44,7 +44,7 @@ struct ManifestText: Sendable {
     return line[start..<end]
   }
 
-  /// The word that stands there, as it is written.
+  /// Returns the token at a position, as written.
   func word(at position: TextPosition) -> String {
     var word = String.UnicodeScalarView()
     for scalar in rest(from: position).prefix(while: { !" \t,]}".unicodeScalars.contains($0) }) {
@@ -55,9 +55,9 @@ struct ManifestText: Sendable {
 
   // MARK: - Causes
 
-  /// For a text that is no YAML: the line itself and the one before, since a value goes on until
-  /// something shows that it has ended. Only what stands where YAML's own characters do: a dash in
-  /// the middle of a text is none, and `${A}` is good YAML.
+  /// Finds the cause of a YAML syntax error. Also searches the previous line, because the parser
+  /// notices the end of a value late. Only checks positions where YAML syntax can occur, so not a
+  /// dash inside a string. `${A}` is valid YAML.
   func cause(ofSyntaxErrorAt position: TextPosition) -> Cause? {
     for line in [position.line, position.line - 1] where line > 0 {
       let start = TextPosition(line: line, column: 1)
@@ -76,14 +76,14 @@ struct ManifestText: Sendable {
     return nil
   }
 
-  /// For a key that nobody knows.
+  /// Finds the cause of an unknown key.
   func cause(ofUnknownKeyAt position: TextPosition) -> Cause? {
     let key = rest(from: position).prefix { $0 != ":" }
     return template(in: key, position) ?? lookalike(in: key, position, isName: true)
   }
 
-  /// For a value that is not what it should be, down to its last line. `isName`: letters beyond
-  /// ASCII are wrong there.
+  /// Finds the cause of an invalid value, searching to its last line. With `isName`, any non-ASCII
+  /// character is a cause.
   func cause(
     ofBadValueAt position: TextPosition, lastLine: Int, isName: Bool
   ) -> Cause? {
@@ -97,7 +97,7 @@ struct ManifestText: Sendable {
     return nil
   }
 
-  /// Lines of one value that are searched.
+  /// The maximum number of lines of one value that are searched.
   private static let linesMax = 100
 
   private func lookalike(
@@ -124,8 +124,8 @@ struct ManifestText: Sendable {
       text: "unexpected character U+\(padding)\(number) (\(name.lowercased())); \(advice)")
   }
 
-  /// Spaces, quotes and dashes that word processors and web pages put where plain ones belong, and
-  /// characters that show nothing.
+  /// Whether a character is invisible, or is a typographic space, quote or dash from a word
+  /// processor or web page.
   private static func looksLikeAnother(_ scalar: Unicode.Scalar) -> Bool {
     switch scalar.properties.generalCategory {
     case .spaceSeparator: scalar != " "

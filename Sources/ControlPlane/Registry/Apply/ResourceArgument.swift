@@ -2,10 +2,11 @@ import Base
 public import Objects
 public import Schemas
 
-/// Objects as a command line names them: `pods`, `deploy/web`, `deploy web db`, `pods,rs`.
+/// The resource arguments of a command line, such as `pods`, `deploy/web`, `deploy web db` or
+/// `pods,rs`.
 public struct ResourceArgument: Equatable, Sendable {
   public let kinds: [Kind]
-  /// Empty for all of the kinds.
+  /// The named objects. Empty means all objects of the kinds.
   public let objects: [Named]
 
   public struct Named: Equatable, Sendable {
@@ -16,16 +17,16 @@ public struct ResourceArgument: Equatable, Sendable {
   public enum Failure: Error, Equatable, Sendable {
     case nothing
     case unknown(String)
-    /// A kind of Kubernetes that this cluster does not keep.
+    /// A Kubernetes kind that this cluster does not store.
     case notStored(Kind)
-    /// `deploy/web` beside `pods`.
+    /// Both forms are mixed, such as `deploy/web` and `pods`.
     case mixed
     case noName(String)
-    /// Several kinds and names behind them.
+    /// Several kinds are followed by names.
     case ambiguous
   }
 
-  /// The operands may name the kinds of `types`.
+  /// The operands may refer to the kinds of `types`.
   public init(_ operands: [String], types: APITypes = APITypes()) throws(Failure) {
     let table = types.table
     guard let first = operands.first else { throw .nothing }
@@ -57,7 +58,7 @@ public struct ResourceArgument: Equatable, Sendable {
     objects = names.map { Named(kind: kind, name: $0) }
   }
 
-  /// The category `all`, of what is kept.
+  /// Returns the stored kinds in the category `all`.
   private static func everything(in table: ResourceTable) -> [Kind] {
     table.resources.filter { $0.isStored && $0.categories.contains("all") }.map(\.kind)
   }
@@ -72,7 +73,7 @@ public struct ResourceArgument: Equatable, Sendable {
 }
 
 extension ResourceArgument.Failure: CustomStringConvertible {
-  /// As kubectl words it.
+  /// The message in kubectl's wording.
   public var description: String {
     switch self {
     case .nothing: "You must specify the type of resource. Use one of: \(Self.storedKinds)"
@@ -95,13 +96,13 @@ extension ResourceArgument.Failure: CustomStringConvertible {
 }
 
 extension Kind {
-  /// As kubectl prints objects: `deployment.apps`, `pod`.
+  /// The name that kubectl prints for objects, such as `deployment.apps` or `pod`.
   public var printedName: String { qualified(name.lowercased()) }
 
-  /// As the API names the collection in errors: `deployments.apps`, `pods`.
+  /// The resource name in API errors, such as `deployments.apps` or `pods`.
   public var qualifiedPlural: String { qualified(plural) }
 
-  /// As errors about invalid objects name it: `Deployment.apps`, `Pod`.
+  /// The kind name in validation errors, such as `Deployment.apps` or `Pod`.
   public var qualifiedName: String { qualified(name) }
 
   private func qualified(_ text: String) -> String { group.isEmpty ? text : "\(text).\(group)" }

@@ -2,14 +2,14 @@ import Base
 import JSON
 import Objects
 
-/// A kind that manifests name and Keelson does not keep.
+/// A kind that occurs in manifests, but that Keelson does not store.
 public struct UnknownKind: Equatable, Sendable {
-  /// As the manifest spells them.
+  /// The API version and kind name, as spelled in the manifest.
   public let apiVersion: String
   public let name: String
-  /// The first object of the kind, with what was perhaps meant.
+  /// The problem for the first object of the kind, with a suggestion.
   public let first: ManifestProblem
-  /// Objects of the kind.
+  /// The number of objects of the kind.
   public internal(set) var count = 1
 
   init(apiVersion: String, name: String, _ source: Manifest.Source) {

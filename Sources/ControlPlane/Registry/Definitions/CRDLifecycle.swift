@@ -4,15 +4,15 @@ import Objects
 public import ReconcilerKit
 import Schemas
 
-/// The life of a CustomResourceDefinition (apiextensions' naming, establishing, approval and
+/// The lifecycle of a CustomResourceDefinition (apiextensions' naming, establishing, approval and
 /// finalizing controllers).
 ///
-///     created --names are free--> established --DELETE--> terminating --emptied--> gone
+///     created --names accepted--> established --DELETE--> terminating --objects deleted--> removed
 ///
-/// The API server that wrote a definition settles it before it answers, so that it is served at
-/// once. A reconciler does the same for what is left over, and deletes the objects.
+/// The API server that writes a CRD establishes it before responding, so that it is served
+/// immediately. A reconciler handles the remaining cases, and deletes the custom objects.
 public enum CRDLifecycle {
-  /// It holds a definition until its objects are gone.
+  /// Retains a CRD until its objects are deleted.
   public static let finalizer = "customresourcecleanup.apiextensions.k8s.io"
 
   /// Kubernetes records a definition's status under this field manager.
@@ -21,7 +21,7 @@ public enum CRDLifecycle {
   /// One plan deletes at most this many objects.
   private static let deletionsPerPlanMax = 500
 
-  /// Returns what is to be written next for the definition of this name.
+  /// Plans the next write for the CRD with this name.
   public static func plan(_ name: String, in view: ClusterView, at now: WallTime) -> Plan {
     guard let object = view[ObjectKey(.customResourceDefinition, name: name)] else {
       return .nothing
@@ -31,7 +31,7 @@ public enum CRDLifecycle {
     return resource.map { planEstablishment($0.definition, in: view, at: now) } ?? .nothing
   }
 
-  /// Returns the transaction of the next step, unless that deletes objects or the registry refuses
+  /// Returns the transaction of the next step, unless that deletes objects or the registry rejects
   /// it.
   public static func statusTransaction(
     of name: String, in view: ClusterView, _ registry: ObjectRegistry, _ context: inout PlanContext
@@ -61,7 +61,7 @@ public enum CRDLifecycle {
     updated.status.json["acceptedNames"] = outcome.accepted.json
     let json = updated.json
     guard json["status"] != before["status"] else { return .nothing }
-    // Whoever grants a rival the same name meanwhile has changed that rival.
+    // If a conflicting CRD is granted the same name concurrently, it changes and fails its guard.
     let conflicting = group.filter {
       $0 !== definition && $0.requested.overlaps(definition.requested)
     }
@@ -100,9 +100,9 @@ public enum CRDLifecycle {
     ]
   }
 
-  // MARK: - The end
+  // MARK: - Deletion
 
-  /// Makes a definition that is being deleted wait for its objects.
+  /// Adds the finalizer and the Terminating condition to a CRD that is being deleted.
   static func markDeletion(of definition: inout JSONObject, at now: WallTime) {
     definition.edit("metadata") { meta in
       let others = (meta["finalizers"]?.array ?? []).filter { $0.string != finalizer }
@@ -114,8 +114,8 @@ public enum CRDLifecycle {
       in: &definition, at: now)
   }
 
-  /// Nothing slips in: each write of a custom object compares its definition, and the kind counts
-  /// as empty only in a view that has reached the definition's mark.
+  /// No object is missed: each write of a custom object compares its CRD, and the kind only counts
+  /// as empty in a view that has reached the CRD's deletion.
   private static func planDeletion(
     _ object: StoredObject, _ resource: CustomResource?, in view: ClusterView, at now: WallTime
   ) -> Plan {
@@ -139,7 +139,7 @@ public enum CRDLifecycle {
       guard view.syncedRevision >= object.modRevision else {
         return .waiting(for: object.modRevision)
       }
-      // The garbage collector needs the definition to find that their owners are gone.
+      // The garbage collector needs the CRD to recognize that their owners are deleted.
       guard view.orphans(of: kind).isEmpty else { return Plan(requeueAfter: .milliseconds(100)) }
     }
     json.edit("metadata") {

@@ -2,23 +2,23 @@ import Base
 import Objects
 import Schemas
 
-/// Decides which of its names a definition gets, among those of its group (apiextensions
+/// Decides which of its requested names a CRD is granted within its group (apiextensions
 /// NamingConditionController).
 ///
-/// Unlike in Kubernetes, only an established definition holds names. So two that wait cannot block
-/// each other for good: the older one is established.
+/// Unlike in Kubernetes, only an established CRD holds names. Two pending CRDs thus cannot block
+/// each other permanently: the older one is established.
 struct NameClaims {
-  /// Plurals, singulars and short names share one space, and kinds and list kinds another.
+  /// Plurals, singulars and short names share one namespace, and kinds and list kinds another.
   private var resources: Set<String> = []
   private var kinds: Set<String> = []
 
   struct Outcome {
     var accepted: DefinedNames
-    /// Only the last conflict that was found is told.
+    /// Only the last conflict found is reported.
     var conflict: (reason: String, message: String)?
   }
 
-  /// Takes the names that the others hold, and those that older ones are about to get.
+  /// Collects the names that other CRDs hold, and those that older ones are about to be granted.
   init(against own: CustomDefinition, in group: [CustomDefinition]) {
     for other in group where other.isEstablished { reserve(other.accepted) }
     let older = group.filter { $0.object.createRevision < own.object.createRevision }
@@ -34,7 +34,7 @@ struct NameClaims {
     kinds.formUnion(names.kindNames)
   }
 
-  /// A name that is taken stays as the definition had it before.
+  /// Returns the accepted names. For a name that is in use, the CRD keeps its previous one.
   func outcome(for definition: CustomDefinition) -> Outcome {
     let requested = definition.requested
     let held = definition.isEstablished ? definition.accepted : DefinedNames(nil)

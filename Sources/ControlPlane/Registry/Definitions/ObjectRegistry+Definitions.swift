@@ -3,11 +3,10 @@ import Objects
 import ReconcilerKit
 import Schemas
 
-/// What the registry does for custom objects beside what it does for all.
+/// The registry's additional logic for custom objects.
 extension ObjectRegistry {
-  /// Returns the intent with a kind that carries its definition, and makes the Txn compare that
-  /// definition. So no object is written under a schema that was replaced, and none is created once
-  /// its definition is being deleted.
+  /// Returns the intent with a kind that carries its CRD, and makes the Txn compare that CRD. No
+  /// object is thus written with a replaced schema, or created once its CRD is being deleted.
   static func resolvingDefinition(
     _ intent: Intent, in view: ClusterView, into transaction: inout ObjectTransaction
   ) throws(Rejection) -> Intent {
@@ -35,8 +34,8 @@ extension ObjectRegistry {
     }
   }
 
-  /// Writes an object that an update has left as it was, if it is stored in an outdated version or
-  /// without its defaults. That is how users migrate their storage.
+  /// Rewrites an object after a no-op update, if it is stored in an outdated version or without its
+  /// defaults. Users migrate their storage this way.
   static func migrate(
     _ old: StoredObject, in view: ClusterView, into transaction: inout ObjectTransaction
   ) {

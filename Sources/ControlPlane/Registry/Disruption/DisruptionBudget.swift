@@ -3,7 +3,7 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// A PodDisruptionBudget with the status that its reconciler fills and evictions spend.
+/// A PodDisruptionBudget, with the status that its reconciler computes and evictions consume.
 public struct DisruptionBudget: Sendable {
   public let stored: StoredObject
   public let spec: PolicyV1.PodDisruptionBudgetSpec
@@ -20,7 +20,7 @@ public struct DisruptionBudget: Sendable {
     selector = LabelSelector(spec.selector)
   }
 
-  /// Finds the budgets that select any of these pods, which are of one namespace.
+  /// Finds the budgets that select any of these pods, which must be in one namespace.
   public static func covering(_ pods: [StoredObject], in view: ClusterView) -> [DisruptionBudget] {
     guard let namespace = pods.first?.objectKey?.namespace else { return [] }
     let budgets = Set(pods.map(\.meta.labels)).flatMap {
@@ -46,7 +46,7 @@ public struct DisruptionBudget: Sendable {
   /// The condition `DisruptionAllowed`.
   public var condition: Condition? { status.conditions[Self.conditionType] }
 
-  /// Sets how many pods may be evicted, and the condition that goes with it.
+  /// Sets how many pods may be evicted, and the corresponding condition.
   public mutating func allow(_ count: Int64, at now: WallTime) {
     set(count, reason: count > 0 ? "SufficientPods" : "InsufficientPods", message: "", at: now)
   }

@@ -3,25 +3,25 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Deletes a pod if its disruption budget allows it: the decision behind `pods/NAME/eviction`.
+/// Deletes a pod if its disruption budget allows it. Implements `pods/NAME/eviction`.
 ///
-/// The budget and the pod change in one transaction, so no two evictions spend the same disruption.
-/// The budget's status may be out of date, so the transaction also compares the pods that must stay
-/// healthy.
+/// The budget and the pod change in one transaction, so two evictions never use the same
+/// disruption. The budget's status may be stale, so the transaction also compares the pods that
+/// must stay healthy.
 public enum VoluntaryEviction {
   public enum Failure: Error, Hashable, Sendable {
     case severalBudgets
     /// The reconciler has not seen the budget's newest spec.
     case unprocessed(budget: String)
-    /// The reconciler cannot count the budget's pods, for this reason.
+    /// The reconciler cannot count the budget's pods, for the given reason.
     case uncounted(budget: String, reason: String)
-    /// Too many evictions wait for the reconciler to see them.
+    /// Too many evictions have not been observed by the reconciler yet.
     case backlog(budget: String)
     case exhausted(budget: String, desired: Int64, healthy: Int64)
   }
 
   private static let disruptedPodsMax = 2000
-  /// The store takes 128 compares in a transaction. Further pods are counted, but not compared.
+  /// A transaction has at most 128 compares. Further pods are counted, but not compared.
   private static let comparedPodsMax = 100
 
   public static func step(
@@ -54,7 +54,7 @@ public enum VoluntaryEviction {
     return Step([budget.update, deletion], guards: compared.map(Guard.unchanged))
   }
 
-  /// Returns how many evictions the budget allows now, one after the other.
+  /// Returns how many consecutive evictions the budget allows now.
   public static func allowance(of budget: DisruptionBudget, in view: ClusterView) -> Int64 {
     guard (try? checkStatus(of: budget)) != nil else { return 0 }
     let healthy = Int64(budget.pods(in: view).count(where: DisruptionBudget.isHealthy))
@@ -62,7 +62,8 @@ public enum VoluntaryEviction {
       0, min(budget.status.disruptionsAllowed, healthy - max(0, budget.status.desiredHealthy)))
   }
 
-  /// Returns nil if the pod's end disrupts nothing.
+  /// Returns the budget that an eviction is charged to, or nil if evicting the pod is no
+  /// disruption.
   public static func budgetToSpend(
     on pod: StoredObject, in view: ClusterView
   ) throws(Failure) -> DisruptionBudget? {

@@ -3,10 +3,11 @@ import Objects
 
 /// The permission that one of Keelson's annotations, labels or variables requires.
 ///
-/// A request's author writes these names freely, so a name must not give more than its permission
+/// Any writer of an object can set these names, so a name must not grant more than its permission
 /// allows. `TidyTests` fails for a name in the sources that is not in `table`.
 public enum ExtensionPermission: Hashable, Sendable {
-  /// Writing the object is enough, because the effect stays within what its author may do anyway.
+  /// Permission to write the object is enough, because the effect stays within what its author may
+  /// already do.
   case author
   /// The name has an effect only on a cluster-scoped object. A node cannot set it on itself.
   case clusterObject

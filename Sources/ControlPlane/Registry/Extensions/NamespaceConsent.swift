@@ -5,7 +5,7 @@ public import ReconcilerKit
 
 /// Admission of the extensions that a namespace must allow with a label.
 public enum NamespaceConsent {
-  /// Refuses a pod or a pod template with such an annotation that is new or changed.
+  /// Rejects a pod or pod template with such an annotation that is new or changed.
   static func check(
     _ object: JSONObject, _ attempt: ObjectRegistry.WriteAttempt, in view: ClusterView
   )
@@ -28,7 +28,7 @@ public enum NamespaceConsent {
     }
   }
 
-  /// Refuses a command that chooses its user in a container whose user or group is set in the pod.
+  /// Rejects a command that chooses its user in a container whose user or group is set in the pod.
   /// An admission policy may rely on those fields.
   public static func check(
     command: [String], inContainer name: String, of pod: StoredObject, in view: ClusterView

@@ -3,7 +3,7 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// The Pod Security level of the namespaces that choose none.
+/// The Pod Security level for namespaces that set none.
 ///
 /// It is a label of the namespace `kube-system` and not a flag, because the API servers, the
 /// controller managers and `keelson apply` all admit pods, and must agree.
@@ -18,7 +18,7 @@ public enum DefaultPodSecurity {
     view[key]?.meta.labels[label].map { .init(rawValue: $0) ?? .restricted } ?? .privileged
   }
 
-  /// Refuses the label with an invalid value, or on a namespace where it would have no effect.
+  /// Rejects the label if its value is invalid, or on a namespace where it would have no effect.
   static func check(_ namespace: JSONObject, replacing old: StoredObject?) throws(Rejection) {
     let meta = ObjectMeta(of: namespace)
     guard let text = meta.labels[label], text != old?.meta.labels[label],

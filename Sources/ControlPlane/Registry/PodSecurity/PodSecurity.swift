@@ -3,13 +3,13 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Holds pods and the templates of workloads to the standards that their namespace's labels choose,
-/// as Kubernetes' PodSecurity admission does.
+/// Checks pods and workload templates against the standards that their namespace's labels select,
+/// like Kubernetes' PodSecurity admission.
 enum PodSecurity {
-  /// A change of a namespace's level looks at so many of its pods.
+  /// The maximum number of existing pods that are checked when a namespace's level changes.
   private static let checkedPodsMax = 3000
 
-  /// Each of these kinds has its pod template at this path.
+  /// The path of the pod template in each kind.
   private static let templatePaths: [String: [String]] = [
     "podtemplates": ["template"], "replicationcontrollers": ["spec", "template"],
     "replicasets": ["spec", "template"], "deployments": ["spec", "template"],
@@ -22,8 +22,8 @@ enum PodSecurity {
     kind.isCustom ? nil : kind == .pod ? [] : templatePaths[kind.plural]
   }
 
-  /// Refuses a pod that breaks the enforced standard, and a namespace with wrong labels. A workload
-  /// is never refused: its pods are.
+  /// Rejects a pod that violates the enforced standard, and a namespace with invalid labels.
+  /// Workloads are never rejected, only their pods.
   static func validate(
     _ object: JSONObject, _ attempt: ObjectRegistry.WriteAttempt, in view: ClusterView,
     notes: inout AdmissionNotes
@@ -39,7 +39,8 @@ enum PodSecurity {
     let labels = SecurityLabels(of: view[ObjectKey(.namespace, name: namespace)], in: view)
     guard !labels.restrictsNothing, let pod = path.reduce(JSONValue.object(object), { $0?[$1] })
     else { return }
-    // A pod that was there before the level keeps its right to new labels and to lose finalizers.
+    // An existing pod can still be updated, for example to remove finalizers, unless its images
+    // change.
     if kind == .pod, let old = attempt.old, images(of: pod) == images(of: .object(old.json)) {
       return
     }
@@ -113,7 +114,8 @@ enum PodSecurity {
     return found
   }
 
-  /// Pods that break the same controls share one warning.
+  /// Returns the warnings for a namespace's pods. Pods that violate the same controls share one
+  /// warning.
   private static func warnings(
     aboutPodsIn namespace: String, under standard: SecurityStandard, _ view: ClusterView
   ) -> [String] {

@@ -2,9 +2,9 @@ import Base
 import JSON
 import Objects
 
-/// The baseline level forbids the known ways out of a container.
+/// The baseline level, which forbids known privilege escalations.
 extension PodSecurityChecks {
-  /// Three of these give way to stricter controls of the restricted level.
+  /// The baseline controls. The restricted level replaces three of them with stricter ones.
   var baseline: [Violation?] {
     let isRestricted = standard.level == .restricted
     return [
@@ -51,7 +51,8 @@ extension PodSecurityChecks {
     }
   }
 
-  /// Says which containers add other capabilities than the allowed ones; nil where none does.
+  /// Describes the containers that add capabilities beyond the allowed ones, or returns nil if none
+  /// does.
   func addedCapabilities(beyond allowed: Set<JSONValue>) -> String? {
     func added(_ container: JSONValue) -> [JSONValue] {
       (Self.setting(["capabilities", "add"], of: container)?.array ?? []).filter {
@@ -90,7 +91,8 @@ extension PodSecurityChecks {
     }
   }
 
-  /// The node connects to this host on behalf of the pod.
+  /// Probe and lifecycle hosts are restricted because the node connects to them on behalf of the
+  /// pod.
   private var probeHosts: Violation? {
     guard standard.minorVersion ?? KubernetesVersion.minor >= 34 else { return nil }
     func hosts(_ container: JSONValue) -> [JSONValue] {
@@ -107,7 +109,8 @@ extension PodSecurityChecks {
     }
   }
 
-  /// Words the violation of those who set a field; nil where nobody does.
+  /// Builds the violation for the pod or containers that set a field, or returns nil if there are
+  /// none.
   func mustNotSet(_ names: [String], _ setting: String, reason: String) -> Violation? {
     guard !names.isEmpty else { return nil }
     return Violation(reason, "\(names.joined(separator: " and ")) must not set \(setting)")
@@ -173,7 +176,7 @@ extension PodSecurityChecks {
         + forbidden.map(Self.assignment).sorted().joined(separator: ", "))
   }
 
-  /// Each of these is allowed from the minor version on that it has here.
+  /// The safe sysctls, each with the first minor version that allows it.
   private static let safeSysctls = [
     "kernel.shm_rmid_forced": 0, "net.ipv4.ip_local_port_range": 0, "net.ipv4.tcp_syncookies": 0,
     "net.ipv4.ping_group_range": 0, "net.ipv4.ip_unprivileged_port_start": 0,

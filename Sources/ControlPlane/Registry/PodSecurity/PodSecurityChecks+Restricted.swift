@@ -1,9 +1,9 @@
 import JSON
 
-/// The restricted level also demands that a pod give up what it does not need.
+/// The restricted level, which also requires a pod to drop the privileges that it does not need.
 extension PodSecurityChecks {
   var restricted: [Violation?] {
-    // Pods for Windows cannot have Linux's settings, and are not asked for them since 1.25.
+    // Windows pods cannot have Linux settings, and are exempt from them since 1.25.
     let isLinux = spec["os"]?["name"] != "windows" || !standard.isAtLeast(25)
     return [
       isLinux && standard.isAtLeast(8) ? privilegeEscalation : nil,
@@ -71,7 +71,7 @@ extension PodSecurityChecks {
       reason: "seccompProfile")
   }
 
-  /// A container that lacks a setting takes the pod's.
+  /// Returns a violation if a setting is missing. A container without it inherits the pod's.
   private func missing(_ path: [String], _ setting: String, reason: String) -> Violation? {
     guard Self.setting(path, of: spec) == nil else { return nil }
     return containers { Self.setting(path, of: $0) == nil }.map {

@@ -1,8 +1,8 @@
 import Base
 import JSON
 
-/// These are the parts of a pod that the Pod Security Standards speak of. Each control of a
-/// standard is a property that is nil where the pod meets it.
+/// The parts of a pod that the Pod Security Standards check. Each control is a property that is nil
+/// if the pod complies.
 struct PodSecurityChecks {
   let standard: SecurityStandard
   let spec: JSONValue
@@ -41,12 +41,13 @@ struct PodSecurityChecks {
     path.reduce(holder["securityContext"]) { $0?[$1] }
   }
 
-  /// Names the containers that meet the condition, as `containers "a", "b"`; nil where none does.
+  /// Lists the containers that meet the condition, as `containers "a", "b"`, or returns nil if none
+  /// does.
   func containers(where isForbidden: (JSONValue) -> Bool) -> String? {
     Self.named("container", containers.filter(isForbidden))
   }
 
-  /// Finds who sets a field of `securityContext` to a wrong value. The names are `pod` and
+  /// Finds where a field of `securityContext` has a forbidden value. The names are `pod` and
   /// `containers "a", "b"`.
   func setters(of path: String..., where isForbidden: (JSONValue) -> Bool) -> (
     names: [String], values: [JSONValue]
@@ -70,7 +71,7 @@ struct PodSecurityChecks {
     texts.map { "\"\($0)\"" }.joined(separator: ", ")
   }
 
-  /// Returns each text once, in sorted order.
+  /// Returns the distinct values as sorted strings.
   static func distinct(_ values: [JSONValue]) -> [String] {
     Set(values.map { $0.string ?? $0.text() }).sorted()
   }

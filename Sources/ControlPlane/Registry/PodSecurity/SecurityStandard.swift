@@ -6,17 +6,17 @@ import ReconcilerKit
 /// A level of the Pod Security Standards, as one release of Kubernetes defined it.
 struct SecurityStandard: Equatable, CustomStringConvertible {
   var level = Level.privileged
-  /// This is the x of `v1.x`. It is nil for `latest`.
+  /// The x of `v1.x`, or nil for `latest`.
   var minorVersion: Int?
 
   enum Level: String, CaseIterable { case privileged, baseline, restricted }
 
-  /// The text reads as `restricted:v1.25`.
+  /// The standard in the form `restricted:v1.25`.
   var description: String { "\(level):\(minorVersion.map { "v1.\($0)" } ?? "latest")" }
 
   func isAtLeast(_ minor: Int) -> Bool { minorVersion ?? .max >= minor }
 
-  /// Returns what a pod or a pod template does that the standard forbids, in Kubernetes' order.
+  /// Returns the violations of a pod or pod template, in Kubernetes' order.
   func violations(of pod: JSONValue, in view: ClusterView) -> [PodSecurityChecks.Violation] {
     guard level != .privileged else { return [] }
     var pod = PodSecurityChecks(pod, under: self)
@@ -27,19 +27,19 @@ struct SecurityStandard: Equatable, CustomStringConvertible {
   }
 }
 
-/// The labels `pod-security.kubernetes.io/*` of a namespace choose a standard for each of the three
-/// modes.
+/// The standard for each of the three modes, from a namespace's `pod-security.kubernetes.io/*`
+/// labels.
 struct SecurityLabels {
   private(set) var enforce = SecurityStandard()
   private(set) var audit = SecurityStandard()
   private(set) var warn = SecurityStandard()
-  /// These are the labels whose values name no level or version.
+  /// The errors for labels with an invalid level or version.
   private(set) var errors: [FieldError] = []
 
   static let prefix = "pod-security.kubernetes.io/"
 
-  /// Reads the labels of a namespace. An invalid level, which an earlier release may have stored,
-  /// enforces `restricted` and does nothing in the other modes.
+  /// Parses the labels of a namespace. An invalid level, which an earlier release may have stored,
+  /// enforces `restricted` and has no effect in the other modes.
   init(of namespace: StoredObject?, in view: ClusterView) {
     var labels = namespace?.json["metadata"]?["labels"]?.object ?? JSONObject()
     if labels[Self.prefix + "enforce"] == nil, namespace?.isSystemNamespace == false,
@@ -52,7 +52,7 @@ struct SecurityLabels {
     let isEnforceValid = !errors.contains { $0.path.hasSuffix("enforce]") }
     audit = read("audit", labels, ifInvalid: .privileged)
     warn = read("warn", labels, ifInvalid: .privileged)
-    // The writer of a workload should hear that its pods will be refused.
+    // By default, the author of a workload is warned that its pods will be rejected.
     guard isEnforceValid, labels[Self.prefix + "warn"] == nil else { return }
     warn.level = enforce.level
     if labels[Self.prefix + "warn-version"] == nil { warn.minorVersion = enforce.minorVersion }

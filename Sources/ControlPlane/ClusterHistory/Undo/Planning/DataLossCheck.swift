@@ -133,7 +133,7 @@ struct DataLossCheck {
     return surplus.map { "scaling it down deletes \(name(of: $0)), because of whenScaled: Delete" }
   }
 
-  /// An empty claim would take the name of one that was deleted separately.
+  /// Detects a claim that was deleted separately, whose name a new, empty claim would take.
   private func missingClaim(of set: AppsV1.StatefulSet, at key: ObjectKey) -> String? {
     let start = Int64(Int32(clamping: set.spec.ordinals?.start ?? 0))
     for template in set.spec.volumeClaimTemplates {
@@ -156,7 +156,7 @@ struct DataLossCheck {
       return object.objectKey?.kind == .persistentVolume
         && CoreV1.PersistentVolume(object).spec.claimRef != nil
     }
-    // A claim that is not bound yet can be, by the time that it is deleted.
+    // An unbound claim may become bound before it is deleted.
     return !object.meta.isEphemeralClaim
   }
 

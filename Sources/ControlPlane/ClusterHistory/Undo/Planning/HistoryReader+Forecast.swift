@@ -6,18 +6,18 @@ import Reconcilers
 import Registry
 
 extension HistoryReader {
-  /// Recording waits for a forecast, so it is shorter than that of `keelson plan`.
+  /// Recording pauses during a forecast, so this limit is lower than that of `keelson plan`.
   private static let forecastWritesMax: Int64 = 10_000
 
   /// Predicts the effects of an undo on the objects that the user may list. Returns nil if the user
-  /// may not make the writes.
+  /// may not perform the writes.
   func forecast(of writes: [PlannedWrite]) -> Forecast? {
     let isAllowed = writes.allSatisfy {
       request.allows(
         AccessAttributes($0.action.rawValue, $0.key.kind, in: $0.key.scope, name: $0.key.name))
     }
     guard isAllowed, !writes.isEmpty else { return nil }
-    // Other namespaces matter only through the resources that their pods take.
+    // Other namespaces matter only through the resources that their pods use.
     let scopes = Set(writes.map(\.key.scope))
     let objects = request.view.objects(in: .registry).filter { object in
       guard let key = object.objectKey, key.kind != .event else { return false }

@@ -12,22 +12,22 @@ struct ObjectUndo {
   let key: ObjectKey
   /// The object as it is now; nil if it does not exist or is being deleted.
   let live: StoredObject?
-  /// Nil if the object is not to exist.
+  /// The desired state, or nil if the object should not exist.
   private(set) var target: JSONObject?
   /// The stored version before the first selected change, if there was one.
   private var original: JSONObject?
-  /// The selected deletion from before which `target` comes.
+  /// The selected deletion whose preceding version is `target`.
   private(set) var deletion: Entry?
   /// The owners that the object had, if an earlier undo has restored it.
   private(set) var formerOwners: [MetaV1.OwnerReference] = []
   /// A deletion that is not selected, of an object that an undo has restored.
   private(set) var repeatedDeletion: Entry?
-  /// How the undo would overwrite changes that are not selected.
+  /// Descriptions of the unselected changes that the undo would overwrite.
   private(set) var conflicts: [String] = []
   private(set) var isVersionMissing = false
   private let reader: HistoryReader
   private var reversal = FieldReversal()
-  /// The changes that are not selected, newest first, as far as they have been passed.
+  /// The unselected changes that have been visited so far, newest first.
   private var others: [Entry] = []
 
   /// `first` is the revision of the object's first selected change.
@@ -56,7 +56,7 @@ struct ObjectUndo {
             AnyKind.Object(try reader.stored($0)).metadata.ownerReferences
           }
           ?? []
-        // The object that this undo has created is without the earlier changes too.
+        // The object that this undo created already excludes the earlier changes.
         if selection.isOwn(entry) { break }
       } else if selection.contains(entry) {
         try revert(entry)
@@ -100,7 +100,7 @@ struct ObjectUndo {
         let deleted = others.last(where: { !$0.operation.leavesActive })
       {
         conflict("deleted it", deleted)
-        // Later versions tell whether a Job has finished, and which volume a claim had.
+        // Later versions show whether a Job has finished, and which volume a claim had.
         target = try reader.replaced(by: deleted).map(reader.stored)
         deletion = deleted
         return target == nil ? () : try revert(entry)
@@ -112,7 +112,8 @@ struct ObjectUndo {
       current, from: try reader.declared(entry), to: DeclaredContent.of(before))
   }
 
-  /// Passes over values that a direct write to the store has made unreadable.
+  /// Returns the previous version, skipping values that a direct write to the store has made
+  /// unreadable.
   private func readableVersion(before entry: Entry) throws -> JSONObject? {
     for version in sequence(first: entry, next: reader.replaced).dropFirst() {
       let object = try reader.stored(version)

@@ -8,7 +8,7 @@ import Schemas
 
 /// Prepares the last version of a deleted object to be created again.
 struct Restoration {
-  /// Nil if the object is not to be created.
+  /// Nil if the object should not be created.
   private(set) var object: JSONObject?
   private(set) var notes: [String] = []
   private(set) var problems: [String] = []
@@ -60,14 +60,15 @@ struct Restoration {
     if key.kind.isCustom { try restoreStatus() }
   }
 
-  /// Whether a controller replaces the object. Nothing does for an owner such as a ConfigMap.
+  /// Whether a controller recreates the object. That is not the case for an owner such as a
+  /// ConfigMap.
   static func isRegenerated(_ kind: Kind, _ meta: ObjectMeta) -> Bool {
     guard let owner = meta.controller, regeneratedKinds.contains(kind) else { return false }
     return owner.apiVersion != "v1"
       || ["Node", "Pod", "ReplicationController"].contains(owner.kind)
   }
 
-  /// Without its status, an operator can take finished work for new.
+  /// Restores the status, because without it an operator may repeat finished work.
   private mutating func restoreStatus() throws {
     let definition = try key.containers.last.flatMap(lastVersion)
     let hasSubresource = definition?["spec"]?["versions"]?.array?.contains {
@@ -90,8 +91,8 @@ struct Restoration {
       .first { $0.operation != .remove }.map(reader.stored)
   }
 
-  /// Returns references to the owners' current objects. One to an owner that does not exist would
-  /// make the garbage collector delete the object again.
+  /// Returns references to the owners' current objects. A reference to a missing owner would make
+  /// the garbage collector delete the object again.
   static func existing(_ owners: [MetaV1.OwnerReference], of key: ObjectKey, in view: ClusterView)
     -> [MetaV1.OwnerReference]
   {
@@ -177,7 +178,7 @@ struct Restoration {
 
   private mutating func volume(_ json: JSONObject) throws -> JSONObject? {
     var volume = CoreV1.PersistentVolume(json)
-    // The policy at the end decides whether the data still exists.
+    // The last reclaim policy determines whether the data still exists.
     let last = CoreV1.PersistentVolume(try lastVersion(of: key) ?? json)
     if view[key]?.meta.isBeingDeleted == true,
       view.object(uid: last.spec.claimRef?.uid ?? "")?.meta.isBeingDeleted == false

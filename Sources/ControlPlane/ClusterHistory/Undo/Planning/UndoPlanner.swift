@@ -7,7 +7,7 @@ import ReconcilerKit
 import Reconcilers
 import Registry
 
-/// Makes an `UndoPlan` from the history and the current state.
+/// Builds an `UndoPlan` from the history and the current state.
 struct UndoPlanner {
   private(set) var plan: UndoPlan
   private let reader: HistoryReader
@@ -160,7 +160,7 @@ struct UndoPlanner {
     var object = AnyKind.Object(target)
     let desired = object.metadata.ownerReferences
     var present = Set(undo.live?.meta.owners.map(\.uid) ?? [])
-    // Only its protection has kept an object whose owner is gone.
+    // An object whose owner was deleted survives only because of its deletion protection.
     let protection = DeletionProtection.annotation
     if object.metadata.annotations[protection] != undo.live?.meta.annotations[protection] {
       present = present.filter { view.object(uid: $0)?.meta.isBeingDeleted == false }

@@ -135,7 +135,8 @@ struct UndoSelection {
     throw APIStatus(404, "NotFound", "the history has no \(description)")
   }
 
-  /// Repeating a command must not delete what it has restored, so such a creation is passed over.
+  /// Returns the last change of the named object. A creation by an undo is skipped, so that
+  /// repeating a command does not delete what it restored.
   private mutating func lastChange() throws -> [Entry] {
     let (key, last) = try reader.namedObject()
     var hasSkipped = false
@@ -163,8 +164,8 @@ struct UndoSelection {
     return []
   }
 
-  /// Whether another service account changed nothing but metadata, as operators do in response to
-  /// the change that the user means.
+  /// Whether another service account changed only metadata, as operators do in response to the
+  /// change that the user wants to undo.
   private func isOperatorMetadata(_ entry: Entry) throws -> Bool {
     guard entry.operation == .update, reader.request["user"] == nil, isByOperator(entry),
       reader.undoTag(of: entry) == nil, let previous = reader.replaced(by: entry)
@@ -241,8 +242,8 @@ struct UndoSelection {
     if !notes.contains(note) { notes.append(note) }
   }
 
-  /// Selects the deletions that followed from that of a namespace, a definition or an owner,
-  /// whoever made them, and from scaling a StatefulSet down.
+  /// Selects the deletions caused by deleting a namespace, a CRD or an owner, regardless of their
+  /// author, and by scaling down a StatefulSet.
   private mutating func selectConsequences() throws {
     let deletions = entries.values.filter {
       !$0.operation.leavesActive || reader.key(of: $0)?.kind == .statefulSet
@@ -324,7 +325,7 @@ extension HistoryReader {
 }
 
 extension ObjectKey {
-  /// The namespace and the definition with which the object is deleted.
+  /// The namespace and the CRD whose deletion also deletes the object.
   var containers: [ObjectKey] {
     (namespace.isEmpty ? [] : [ObjectKey(.namespace, name: namespace)])
       + (kind.isCustom

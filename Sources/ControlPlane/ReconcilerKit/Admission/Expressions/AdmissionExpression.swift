@@ -1,15 +1,15 @@
 import CEL
 
-/// One expression of a webhook or a policy, compiled.
+/// A compiled CEL expression of a webhook or policy.
 public struct AdmissionExpression: Sendable {
   public let text: String
   let compiled: Result<CELExpression, CompileError>
-  /// The policy's variables that it reads, by their places in `spec.variables`.
+  /// The indexes in `spec.variables` of the policy variables that the expression reads.
   let variables: [Int]
 
-  /// Says why an expression cannot be used.
+  /// The reason why an expression cannot be used.
   public enum CompileError: Error, Equatable, Sendable {
-    /// This holds the compiler's words, with the line and a mark below it.
+    /// The compiler's error message, with the source line and a position marker.
     case compilationFailed(String)
     case wrongType(String)
 
@@ -21,7 +21,7 @@ public struct AdmissionExpression: Sendable {
     }
   }
 
-  /// `resultTypes` are the types that it may have. If there are none, it may have any.
+  /// `resultTypes` lists the allowed result types. If it is empty, any type is allowed.
   init(_ text: String, _ scope: ExpressionScope, resultTypes: [CELType]) {
     self.text = text
     let expression: CELExpression
@@ -54,7 +54,7 @@ public struct AdmissionExpression: Sendable {
     if case .success(let expression) = compiled { expression } else { nil }
   }
 
-  /// Only an API server knows who may do what, so only it can evaluate such an expression.
+  /// Whether the expression reads `authorizer`, which only an API server can evaluate.
   var usesAuthorizer: Bool {
     expression?.variables.contains { $0.hasPrefix("authorizer") } ?? false
   }

@@ -3,11 +3,11 @@ public import CEL
 public import JSON
 import Objects
 
-/// The values that the expressions about one request read. They are made once for all of them.
+/// The input values for the expressions that evaluate one request. They are built once and shared.
 public struct ExpressionInputs {
   fileprivate var values: [String: Value]
 
-  /// `namespace` is nil for an object of the whole cluster.
+  /// `namespace` is nil for a cluster-scoped object.
   public init(
     _ versioned: VersionedRequest, namespace: JSONObject?, authorizer: AuthorizerQuery.Authorizer?
   ) {
@@ -38,7 +38,7 @@ extension Value {
   }
 }
 
-/// Says why an expression has no value, in the words that the user gets.
+/// The user-facing reason why an expression could not be evaluated.
 public struct ExpressionFailure: Error, Equatable, Sendable {
   public let text: String
 
@@ -52,10 +52,10 @@ struct ExpressionEvaluator {
   private var values: [String: Value]
   private var budget: UInt64
   private let variables: [NamedExpression]
-  /// The variables that have been evaluated, by their places.
+  /// The results of the variables that have been evaluated, by index.
   private var evaluatedVariables: [Int: Result<Value, CELRuntimeError>] = [:]
 
-  /// These are Kubernetes' limits, in CEL's units of cost.
+  /// Kubernetes' limits, in CEL cost units.
   enum Budget {
     static let expression: UInt64 = 1_000_000
     static let conditions: UInt64 = 2_500_000
@@ -83,7 +83,8 @@ struct ExpressionEvaluator {
     }
   }
 
-  /// A variable reads only those before it, so they can be evaluated in this order.
+  /// Returns the variables that must be evaluated first, in order. A variable only reads earlier
+  /// ones.
   private func unevaluatedVariables(of expression: AdmissionExpression) -> [Int] {
     var found: Set<Int> = []
     var pending = expression.variables
@@ -94,8 +95,8 @@ struct ExpressionEvaluator {
     return found.sorted()
   }
 
-  /// A variable that has failed is left unset. Its error then counts only if the evaluation gets to
-  /// it, as `has(object.data) && variables.size > 0` expects.
+  /// A variable whose evaluation failed is left unset, so its error only counts if the expression
+  /// actually reads it, as `has(object.data) && variables.size > 0` expects.
   private mutating func evaluate(_ source: AdmissionExpression) -> Result<Value, CELRuntimeError> {
     guard let expression = source.expression else {
       return .failure(.failed(source.compileError?.text ?? ""))
@@ -129,7 +130,7 @@ struct ExpressionEvaluator {
   }
 }
 
-/// A variable, a match condition or an audit annotation.
+/// A variable, match condition or audit annotation.
 public struct NamedExpression: Sendable {
   public let name: String
   public let expression: AdmissionExpression

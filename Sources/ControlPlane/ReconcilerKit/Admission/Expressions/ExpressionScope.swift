@@ -1,10 +1,10 @@
 import Base
 import CEL
 
-/// The names that an expression of admission may use, with their types.
+/// The names that an admission expression may use, with their types.
 ///
-/// A policy's variable `a` is declared as `variables.a`. An expression so tells which variables it
-/// reads, and no others have to be evaluated.
+/// A policy's variable `a` is declared as `variables.a`. The compiled expression then reports which
+/// variables it reads, and only those are evaluated.
 struct ExpressionScope {
   private(set) var declared: [String: CELType]
   var library = Library.admission
@@ -21,7 +21,8 @@ struct ExpressionScope {
     declared["params"] = params
   }
 
-  /// A message is shown to the user, and must not tell what others may do.
+  /// The scope for message expressions. A message is shown to the user, so it must not reveal
+  /// authorization decisions.
   var withoutAuthorizer: ExpressionScope {
     var scope = self
     scope.declared["authorizer"] = nil
@@ -29,7 +30,7 @@ struct ExpressionScope {
     return scope
   }
 
-  /// Declares `variables`, as yet without fields.
+  /// Declares `variables`, initially without fields.
   mutating func declareVariablesObject() { declared["variables"] = Self.variables([:]) }
 
   mutating func declare(variable name: String, _ type: CELType, at index: Int) {
@@ -41,7 +42,7 @@ struct ExpressionScope {
     variableIndexes["variables.\(name)"] = index
   }
 
-  /// Returns the places of the policy's variables among the names that an expression reads.
+  /// Returns the indexes of the policy variables among the names that an expression reads.
   func indexes(of names: Set<String>) -> [Int] {
     (names.contains("variables")
       ? variableIndexes.map(\.value) : names.compactMap { variableIndexes[$0] }).sorted()

@@ -18,7 +18,7 @@ public struct MatchConditions: Sendable {
 
   public var usesAuthorizer: Bool { conditions.contains { $0.expression.usesAuthorizer } }
 
-  /// A condition that is false decides, whatever fails beside it. Otherwise failures are thrown.
+  /// Returns false if any condition is false, even if others fail. Otherwise failures are thrown.
   public func areMet(by inputs: ExpressionInputs) throws(ExpressionFailure) -> Bool {
     var evaluator = ExpressionEvaluator(inputs, budget: ExpressionEvaluator.Budget.conditions)
     var failures: [String] = []

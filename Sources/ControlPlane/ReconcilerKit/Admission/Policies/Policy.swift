@@ -5,7 +5,7 @@ public import JSON
 public struct Policy: Sendable {
   public let name: String
   public let filter: RequestFilter
-  /// A request passes if the policy cannot be evaluated: `failurePolicy: Ignore`.
+  /// Whether a request is allowed if the policy cannot be evaluated (`failurePolicy: Ignore`).
   public let failsOpen: Bool
   public let paramKind: (apiVersion: String, name: String)?
   public let conditions: MatchConditions
@@ -17,14 +17,14 @@ public struct Policy: Sendable {
   public let isReinvoked: Bool
   /// The policy's kind, for messages.
   public let kindName: String
-  /// Some expression reads `authorizer`.
+  /// Whether any expression reads `authorizer`.
   public let usesAuthorizer: Bool
 
   public struct Validation: Sendable {
     public let expression: AdmissionExpression
     public let messageExpression: AdmissionExpression?
     let message: String
-    /// This is a meta/v1 StatusReason.
+    /// A meta/v1 StatusReason.
     let reason: String
   }
 

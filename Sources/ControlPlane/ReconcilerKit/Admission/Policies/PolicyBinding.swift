@@ -6,17 +6,17 @@ public struct PolicyBinding: Sendable {
   public let name: String
   let policyName: String
   public let filter: RequestFilter
-  /// These are among `Deny`, `Warn` and `Audit`.
+  /// Any of `Deny`, `Warn` and `Audit`.
   let actions: [String]
   public let params: ParamReference?
 
   public struct ParamReference: Sendable {
-    /// If it is empty, `selector` chooses.
+    /// The name of the params object. If empty, `selector` selects the objects.
     public let name: String
-    /// If it is empty, params that have namespaces are taken from that of the request.
+    /// If empty, namespaced params are read from the request's namespace.
     public let namespace: String
     public let selector: LabelSelector
-    /// A request passes if there are no params: `parameterNotFoundAction: Allow`.
+    /// Whether a request is allowed if no params exist (`parameterNotFoundAction: Allow`).
     public let allowsNotFound: Bool
   }
 

@@ -2,24 +2,24 @@ import Base
 import CEL
 import JSON
 
-/// Gathers what all policies say of one request. Every policy is heard, also after one has denied
-/// it, because each may have warnings and audit annotations.
+/// Collects the decisions of all policies for one request. Evaluation continues after a denial,
+/// because each policy may add warnings and audit annotations.
 public struct PolicyDecisions {
   private var firstDenial: (text: String, reason: String)?
   private var warnings: [String] = []
-  /// A binding with the action `Audit` has its first failure here.
+  /// The first failure of each binding with the action `Audit`.
   private var auditedFailures: [JSONValue] = []
   private var auditedBindings: Set<String> = []
   private var annotations: [String: [String]] = [:]
 
   private struct Failure {
-    /// This is the place of the validation in the policy.
+    /// The index of the validation in the policy.
     var index = 0
     let message: String
     var reason = "Invalid"
   }
 
-  /// Kubernetes has these limits.
+  /// The same limits as in Kubernetes.
   private enum Limits {
     static let messageBytesMax = 5 << 10
     static let annotationBytesMax = 10 << 10
@@ -45,7 +45,7 @@ public struct PolicyDecisions {
     for annotation in policy.auditAnnotations { annotate(annotation, &evaluator, policy, binding) }
   }
 
-  /// Takes note that a policy, or its binding if one is given, cannot be evaluated at all.
+  /// Records that a policy, or its binding if one is given, cannot be evaluated at all.
   public mutating func recordMisconfiguration(
     _ policy: Policy, _ binding: PolicyBinding?, _ reason: String
   ) {
@@ -78,7 +78,7 @@ public struct PolicyDecisions {
 
   // MARK: - Evaluating
 
-  /// Throws only if the budget is spent.
+  /// Throws only if the cost budget is exhausted.
   private static func failures(
     of policy: Policy, _ evaluator: inout ExpressionEvaluator
   ) throws(ExpressionFailure) -> [Failure] {

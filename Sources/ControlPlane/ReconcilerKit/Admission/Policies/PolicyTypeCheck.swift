@@ -4,10 +4,10 @@ import CEL
 public import JSON
 import Objects
 
-/// Compiles a policy's expressions against the types of the kinds that it names. The results
-/// are only warnings, because a policy is evaluated without types.
+/// Compiles a policy's expressions against the types of the kinds that it matches. The results are
+/// only warnings, because policies are evaluated without type information.
 public enum PolicyTypeCheck {
-  /// Kubernetes checks no more kinds of one policy either.
+  /// The maximum number of kinds checked for one policy, as in Kubernetes.
   private static let kindsMax = 10
 
   /// Returns the policy's `status.typeChecking`.
@@ -54,7 +54,7 @@ public enum PolicyTypeCheck {
     kind.custom?.version.expressionType ?? type(of: Schema.kubernetes.type(of: kind))
   }
 
-  /// A type that holds itself is `dyn` from its second appearance on.
+  /// A recursive type is `dyn` from its second occurrence on.
   private static func type(of schema: TypeSchema?, within outer: [String] = []) -> CEL.CELType {
     guard let schema, schema.form == .fields, !outer.contains(schema.name) else { return .dyn }
     var fields: [String: CEL.CELType] = [:]

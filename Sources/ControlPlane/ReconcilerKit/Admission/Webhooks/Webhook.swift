@@ -7,9 +7,10 @@ public struct Webhook: Sendable {
   public let name: String
   public let filter: RequestFilter
   public let conditions: MatchConditions
-  /// A request passes if the webhook cannot be asked: `failurePolicy: Ignore`.
+  /// Whether a request is allowed if the call fails (`failurePolicy: Ignore`).
   public let failsOpen: Bool
-  /// The webhook is asked once more if the object changes after it: `reinvocationPolicy: IfNeeded`.
+  /// Whether the webhook is called again if the object changes afterwards (`reinvocationPolicy:
+  /// IfNeeded`).
   public let isReinvoked: Bool
   private let isMutating: Bool
   private let clientConfig: JSONObject
@@ -30,7 +31,7 @@ public struct Webhook: Sendable {
       json.strings("admissionReviewVersions").first { ["v1", "v1beta1"].contains($0) } ?? "v1"
   }
 
-  /// Makes the call that asks about a request. `round` is 1 for a reinvocation, and else 0.
+  /// Builds the webhook call for a request. `round` is 1 for a reinvocation, otherwise 0.
   public func call(about versioned: VersionedRequest, round: Int = 0) -> WebhookCall {
     var request = versioned.attributes
     request["object"] = .some(versioned.request.object.map(JSONValue.object) ?? .null)

@@ -2,17 +2,17 @@ public import Base
 public import JSON
 public import Objects
 
-/// One question to a webhook. Two that are equal have the same answer, so only one is sent.
+/// One request to a webhook. Equal calls have the same response, so only one is sent.
 public struct WebhookCall: Hashable, Sendable {
   public let invocation: Invocation
   public let clientConfig: JSONObject
   public let timeoutSeconds: Int64
-  /// It is `v1` or `v1beta1`.
+  /// Either `v1` or `v1beta1`.
   let reviewVersion: String
-  /// This is the review's `request` without its uid.
+  /// The AdmissionReview's `request`, without its uid.
   let request: JSONObject
 
-  /// Names the place of a call within one attempt to write.
+  /// Identifies a call within one write attempt.
   public struct Invocation: Hashable, Sendable {
     public let configuration: String
     public let webhook: String
@@ -36,12 +36,12 @@ public struct WebhookCall: Hashable, Sendable {
   }
 }
 
-/// A custom object that its definition's webhook has to turn into another version, because a
-/// webhook or a policy speaks that one.
+/// A custom object that its CRD's conversion webhook must convert, because an admission webhook or
+/// policy uses another version.
 public struct ConversionCall: Hashable, Sendable {
   public let object: JSONObject
   public let version: Kind
-  /// The versions of a kind are equal, so this tells two calls apart.
+  /// Distinguishes calls, because all versions of a `Kind` compare equal.
   private let apiVersion: String
 
   public init(_ object: JSONObject, to version: Kind) {
@@ -51,10 +51,10 @@ public struct ConversionCall: Hashable, Sendable {
   }
 }
 
-/// What webhooks have answered for one request.
+/// The webhook responses received for one request.
 ///
-/// A write is decided anew after each wait, and finds its earlier answers here. Each occasion keeps
-/// its latest answer only.
+/// A write is evaluated again after each webhook call, and finds the earlier responses here. Only
+/// the latest response of each invocation is stored.
 public struct WebhookResponses: Sendable {
   private var latest: [WebhookCall.Invocation: (call: WebhookCall, answer: WebhookResponse)] = [:]
   public var conversions: [ConversionCall: Result<JSONObject, Denial>] = [:]

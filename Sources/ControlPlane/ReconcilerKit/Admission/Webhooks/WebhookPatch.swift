@@ -4,7 +4,7 @@ public import Objects
 
 /// Applies the JSON patch of a mutating webhook.
 public enum WebhookPatch {
-  /// Returns the patched object as a decoder of its kind reads it, so without unknown fields.
+  /// Returns the patched object, decoded as its kind, so without unknown fields.
   ///
   /// Throws an internal error for an invalid patch. The failure policy does not apply, because the
   /// webhook has responded.
@@ -20,7 +20,7 @@ public enum WebhookPatch {
     let result: JSONValue
     var operations: [JSONPatch.Operation] = []
     do throws(JSONPatchError) {
-      // A webhook in Go writes an empty list of operations as null.
+      // A webhook written in Go encodes an empty list of operations as null.
       if !document.isNull { operations = try JSONPatch(document).operations }
       result = try JSONPatch(operations).apply(to: .object(object))
     } catch {

@@ -2,19 +2,18 @@ public import Base
 import JSON
 import Objects
 
-/// What has come of a call to a webhook.
+/// The result of a webhook call.
 public enum WebhookResponse: Equatable, Sendable {
-  /// No usable answer came, for this reason. The webhook's failure policy decides.
+  /// No valid response was received, for the given reason. The webhook's failure policy applies.
   case failed(String)
   case allowed(patch: Bytes?, AdmissionNotes)
   case denied(Denial, AdmissionNotes)
 
-  /// The call itself failed.
   public static func callFailed(_ reason: String) -> WebhookResponse {
     .failed("failed to call webhook: \(reason)")
   }
 
-  /// Reads the body that a webhook has answered to the review with this uid.
+  /// Parses a webhook's response to the AdmissionReview with this uid.
   public init(_ body: Bytes, to call: WebhookCall, uid: String) {
     guard let review = try? JSONValue(parsing: body) else {
       self = .callFailed(Self.notAReviewMessage("string"))
@@ -48,9 +47,9 @@ public enum WebhookResponse: Equatable, Sendable {
     self = .denied(Denial(status: .object(status)), notes)
   }
 
-  // MARK: - Faults
+  // MARK: - Validation
 
-  /// Returns why Go's decoder would not make an AdmissionReview of it.
+  /// Returns the error that Go's decoder would report for this AdmissionReview, if any.
   private static func decodingError(_ review: JSONValue) -> String? {
     guard review.object != nil else { return notAReviewMessage(review.goKind) }
     let version = review["apiVersion"]?.string ?? ""
@@ -83,7 +82,7 @@ public enum WebhookResponse: Equatable, Sendable {
     -> String?
   {
     guard let response = review["response"]?.object else { return "webhook response was absent" }
-    // The older version of reviews asked for none of the following.
+    // The following checks do not apply to v1beta1.
     guard call.reviewVersion == "v1" else { return nil }
     let echoed = response["uid"]?.string ?? ""
     guard echoed == uid else {

@@ -1,11 +1,11 @@
 import Base
 public import JSON
 
-/// The profiles of one scheduler, as a KubeSchedulerConfiguration gives them.
+/// The profiles of one scheduler, as defined by a KubeSchedulerConfiguration.
 public struct SchedulerConfiguration: Sendable {
-  /// By the name that pods give as `spec.schedulerName`.
+  /// The profiles by `spec.schedulerName`.
   private(set) var profiles: [String: SchedulerProfile]
-  /// The fields of the file that mean nothing here.
+  /// The fields of the file that have no effect in Keelson.
   public private(set) var ignoredFields: [String] = []
 
   /// Makes the choice among equal nodes depend only on `seed` and the pod's name.
@@ -18,14 +18,15 @@ public struct SchedulerConfiguration: Sendable {
     "leaderElection", "enableProfiling", "enableContentionProfiling", "delayCacheUntilActive",
   ]
 
-  /// Schedulers with the same election are copies of each other, of which one acts. One that lacks
-  /// the default profile is a further scheduler, and acts beside the usual one.
+  /// The name of the leader election. Schedulers with the same name are replicas, of which one is
+  /// active. One without the default profile is an additional scheduler, and runs alongside the
+  /// default one.
   var electionName: String {
     guard profiles[Scheduler.schedulerName] == nil else { return "scheduler" }
     return "scheduler-" + (profiles.keys.min() ?? "")
   }
 
-  /// Has Kubernetes' default profile, and `most-allocated`, which packs.
+  /// Creates Kubernetes' default profile, and the bin-packing profile `most-allocated`.
   public init() {
     profiles = [
       Scheduler.schedulerName: SchedulerProfile(),
@@ -33,7 +34,7 @@ public struct SchedulerConfiguration: Sendable {
     ]
   }
 
-  /// Reads a file. It throws for whatever would place pods otherwise than the file says.
+  /// Parses a configuration file. Throws for any unsupported setting that would affect placement.
   public init(_ json: JSONValue) throws(JSONFieldError) {
     let file = JSONField(json)
     _ = try file["kind"].choice(of: ["KubeSchedulerConfiguration"])

@@ -1,8 +1,8 @@
 import JSON
 
-/// Reads a KubeSchedulerProfile.
+/// Parses a KubeSchedulerProfile.
 extension SchedulerProfile {
-  /// The other plugins of Kubernetes' default profile. They give no score.
+  /// The plugins of Kubernetes' default profile that do not score.
   private static let otherPlugins = [
     "SchedulingGates", "PrioritySort", "NodeUnschedulable", "NodeName", "NodePorts",
     "VolumeRestrictions", "NodeVolumeLimits", "VolumeBinding", "VolumeZone", "DynamicResources",
@@ -15,7 +15,7 @@ extension SchedulerProfile {
     "score", "reserve", "permit", "preBind", "bind", "postBind",
   ]
 
-  /// `percentage` holds unless the profile has its own.
+  /// `percentage` is the default if the profile does not set its own.
   init(_ field: JSONField, percentage: Int64) throws(JSONFieldError) {
     try field.allow(["schedulerName", "percentageOfNodesToScore", "plugins", "pluginConfig"])
     var arguments: [String: JSONField] = [:]
@@ -79,7 +79,7 @@ extension SchedulerProfile {
       for resource in try args["resources"].list() {
         _ = try resource["name"].choice(of: ["cpu", "memory"])
       }
-    // These bound the time that kube-scheduler spends, and not where a pod goes.
+    // These arguments only limit kube-scheduler's search time, and are ignored.
     case "DefaultPreemption": try allow("minCandidateNodesPercentage", "minCandidateNodesAbsolute")
     case "VolumeBinding": try allow("bindTimeoutSeconds")
     default: try allow()

@@ -1,10 +1,10 @@
 import Objects
 import ReconcilerKit
 
-/// The ResourceClaims of a view, with the allocations that one plan has made so far.
+/// Tracks the ResourceClaims of a view, and the allocations of the current plan.
 ///
 /// A transaction writes only one claim, so a pod takes three plans: its claims get the finalizer,
-/// then their devices and its reservation, and then it is bound. Each plan decides again.
+/// then their allocation and reservation, and then the pod is bound. Each plan decides again.
 struct DeviceAllocationTracker {
   private let view: ClusterView
   private let inventory: DeviceInventory
@@ -43,7 +43,7 @@ struct DeviceAllocationTracker {
     return filter.claims.prefix(Self.guardsMax).map { .unchanged($0.object) }
   }
 
-  /// Records that the pod goes to a node, and returns the next writes of its claims.
+  /// Records that the pod is placed on a node, and returns the next writes for its claims.
   mutating func reserve(_ filter: DeviceFilter, for pod: StoredObject, on node: NodeState) -> [Step]
   {
     guard let outcome = filter.outcome(on: node) else { return [] }
@@ -60,7 +60,7 @@ struct DeviceAllocationTracker {
     }
   }
 
-  /// Returns the writes that free the claims of a pod that fits nowhere. Their devices may be on a
+  /// Returns the writes that release the claims of an unschedulable pod. Their devices may be on a
   /// node that the pod can no longer use, and other pods may need them.
   func releaseSteps(_ filter: DeviceFilter, for pod: StoredObject) -> [Step] {
     filter.claims.filter { $0.isReserved(for: pod) && written[$0.object.key] == nil }

@@ -1,6 +1,6 @@
 import Base
 
-/// The work that the search for one pod's devices may take, in units of CEL cost.
+/// The cost limit for the search for one pod's devices, in CEL cost units.
 ///
 /// Each node adds an allowance that ordinary claims do not exceed. All nodes share a reserve, whose
 /// use delays the namespace's next pods (`DeviceBackoff`).
@@ -24,7 +24,7 @@ final class DeviceBudget {
     allowance += Self.allowancePerNode + deviceCount * Self.allowancePerDevice
   }
 
-  /// Returns false if the cost exceeds what is left.
+  /// Returns false if the cost exceeds the remaining budget.
   func spend(_ cost: Int) -> Bool {
     let (isAffordable, excess) = (cost <= remaining, max(0, cost - allowance))
     allowance -= cost - excess
@@ -33,8 +33,8 @@ final class DeviceBudget {
   }
 }
 
-/// Delays the pods with ResourceClaims of a namespace whose searches have used their reserves, so
-/// that they take about a tenth of the scheduler's time at most.
+/// Delays the pods with ResourceClaims of a namespace whose searches have used the reserve, so that
+/// they take at most about a tenth of the scheduler's time.
 struct DeviceBackoff {
   /// For each namespace, the time in milliseconds until which its share is used.
   private var usedUntil: [String: Int64] = [:]

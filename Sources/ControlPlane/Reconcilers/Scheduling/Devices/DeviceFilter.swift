@@ -2,10 +2,10 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// The filter that tells on which nodes a pod can have the devices of its ResourceClaims.
+/// The filter for the nodes on which a pod's ResourceClaims can be allocated.
 final class DeviceFilter {
   let claims: [ResourceClaim]
-  /// The allocation of each claim that has one, also if this plan has made it.
+  /// The allocation of each claim that has one, including those from this plan.
   private let allocations: [ResourceV1.AllocationResult?]
   private let requests: [DeviceSearch.Request]
   private let inventory: DeviceInventory

@@ -5,7 +5,7 @@ extension FilterFailure {
   static let overBudget = FilterFailure.deviceSearch(DeviceBudget.message)
 }
 
-/// The devices and counters that one plan has handed out so far.
+/// The devices and counters that the current plan has allocated.
 struct DeviceUsage {
   fileprivate var devices: Set<OfferedDevice.ID> = []
   fileprivate var counters: [OfferedDevice.ID: Int128] = [:]
@@ -18,7 +18,7 @@ struct DeviceSearch {
   private let requests: [Request]
   private let devices: [OfferedDevice]
   private let freeCounters: [OfferedDevice.ID: Int128]
-  /// The devices that each demand selects, by the request's index and the demand's name.
+  /// The devices that each option selects, by request index and option name.
   private var selected: [Int: [String: [OfferedDevice]]] = [:]
   private var stepsLeft = 100_000
   private let budget: DeviceBudget
@@ -80,7 +80,7 @@ struct DeviceSearch {
     return found
   }
 
-  /// Picks `count` more devices for a demand, and then satisfies the later requests.
+  /// Picks `count` more devices for an option, and then satisfies the later requests.
   private mutating func pick(
     _ count: Int, of candidates: ArraySlice<OfferedDevice>, for option: DeviceRequestOption,
     at index: Int

@@ -1,11 +1,11 @@
 import Objects
 
-/// Why a node does not take a pod, in Kubernetes' words.
+/// The reason why a filter rejects a node for a pod, with Kubernetes' messages.
 enum FilterFailure: Hashable, Error {
   case unschedulable
   case taint(key: String, value: String)
   case affinity
-  /// The pod's affinity names another node, so this one was not looked at.
+  /// The pod's affinity requires another node by name, so this node was not evaluated.
   case pinnedElsewhere
   case ports
   case tooManyPods
@@ -19,7 +19,7 @@ enum FilterFailure: Hashable, Error {
   case volumeLimit
   case noDevices
   case claimElsewhere
-  /// The search for devices has failed for this reason.
+  /// The device search failed for the given reason.
   case deviceSearch(String)
   case spreadLabel
   case spread
@@ -27,7 +27,7 @@ enum FilterFailure: Hashable, Error {
   case podAntiAffinity
   case existingAntiAffinity
 
-  /// The filter's name, as Kubernetes' scheduler plugins are called.
+  /// The name of the corresponding Kubernetes scheduler plugin.
   var filter: String {
     switch self {
     case .unschedulable: "NodeUnschedulable"

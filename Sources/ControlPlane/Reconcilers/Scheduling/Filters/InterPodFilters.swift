@@ -1,9 +1,8 @@
 import Objects
 
-/// Where other pods are, against what a pod and they require: PodTopologySpread and
-/// InterPodAffinity.
+/// The filters that depend on the placement of other pods: PodTopologySpread and InterPodAffinity.
 enum InterPodFilters {
-  /// The first filter that refuses; nil where the node may do.
+  /// Returns the failure of the first filter that fails, or nil if the node passes.
   static func failure(in topology: TopologyCounts, by node: NodeState) -> FilterFailure? {
     topology.isEmpty ? nil : podTopologySpread(topology, node) ?? interPodAffinity(topology, node)
   }

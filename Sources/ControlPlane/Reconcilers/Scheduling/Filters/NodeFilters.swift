@@ -1,13 +1,13 @@
 import Objects
 
-/// All filters, for one pod.
+/// All node filters for one pod.
 struct NodeFilters {
   let requirements: PodRequirements
   var volumes: VolumeFilter?
   var devices: DeviceFilter?
   var topology: TopologyCounts
 
-  /// Says what `failures` says, without the words.
+  /// Whether the node passes all filters. A faster equivalent of `failures`, without the reasons.
   func isFeasible(_ node: NodeState) -> Bool {
     InterPodFilters.failure(in: topology, by: node) == nil
       && ResourceFilters.fits(requirements, on: node)
@@ -16,7 +16,7 @@ struct NodeFilters {
       && devices?.failure(by: node) == nil
   }
 
-  /// Returns the refusals of the first filter that has any, in Kubernetes' order of filters.
+  /// Returns the failures of the first filter that has any, in Kubernetes' filter order.
   func failures(by node: NodeState) -> [FilterFailure] {
     if let failure = StaticFilters.failure(of: requirements, by: node) { return [failure] }
     let resourceFailures = ResourceFilters.failures(of: requirements, by: node)
@@ -27,7 +27,7 @@ struct NodeFilters {
     return last.map { [$0] } ?? []
   }
 
-  /// Returns the refusals of every filter.
+  /// Returns the failures of all filters.
   func allFailures(by node: NodeState) -> [FilterFailure] {
     StaticFilters.allFailures(of: requirements, by: node)
       + ResourceFilters.allFailures(of: requirements, by: node)
@@ -36,7 +36,7 @@ struct NodeFilters {
   }
 }
 
-/// Tries whether a pod would fit on one node with some of its pods gone.
+/// Tests whether a pod would fit on one node if some of its pods were removed.
 struct PreemptionTrial {
   private(set) var node: NodeState
   private var filters: NodeFilters

@@ -1,8 +1,9 @@
 import Objects
 
-/// What is left of a node, against what a pod asks: each placement may change the answer.
+/// The filters for a node's free resources and host ports, whose results change with each
+/// placement.
 enum ResourceFilters {
-  /// Whether the pod fits; says what `failures` says, without the words.
+  /// Whether the pod fits. A faster equivalent of `failures`, without the reasons.
   static func fits(_ pod: PodRequirements, on node: NodeState) -> Bool {
     guard node.podCount < node.info.podsMax, !hasPortConflict(pod, node) else { return false }
     let (requested, used, allocatable) = (pod.requests, node.requested, node.info.allocatable)
@@ -16,7 +17,7 @@ enum ResourceFilters {
       }
   }
 
-  /// Those of the first filter that refuses; empty where the pod fits.
+  /// Returns the failures of the first filter that fails, or none if the pod fits.
   static func failures(of pod: PodRequirements, by node: NodeState) -> [FilterFailure] {
     hasPortConflict(pod, node) ? [.ports] : nodeResourcesFit(pod, node)
   }
@@ -58,7 +59,7 @@ enum ResourceFilters {
     return failures
   }
 
-  /// What is asked for is still there; a pod that asks for none of it does not mind.
+  /// Whether the requested amount is available. A request of 0 always fits.
   private static func fitsAmount(_ requested: Int64, _ used: Int64, of allocatable: Int64) -> Bool {
     requested == 0 || saturatingSum(used, requested) <= allocatable
   }

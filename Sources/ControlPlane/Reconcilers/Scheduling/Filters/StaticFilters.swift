@@ -1,13 +1,13 @@
 import Objects
 
-/// These filters check a node's cordon, taints and labels, which no placement changes.
+/// The filters for a node's cordon, taints and labels, whose results no placement changes.
 enum StaticFilters {
   private static let cordon = Taint(key: "node.kubernetes.io/unschedulable", effect: .noSchedule)
 
-  /// The first filter that refuses; nil where the node may do.
+  /// Returns the failure of the first filter that fails, or nil if the node passes.
   ///
-  /// NodeName is none of them: a pod that names its node is bound already. A node that is not ready
-  /// carries a taint that says so.
+  /// There is no NodeName filter, because a pod with a node name is already bound. A node that is
+  /// not ready is excluded by its taint.
   static func failure(of pod: PodRequirements, by node: NodeState) -> FilterFailure? {
     nodeUnschedulable(pod, node) ?? taintToleration(pod, node) ?? nodeAffinity(pod, node)
   }

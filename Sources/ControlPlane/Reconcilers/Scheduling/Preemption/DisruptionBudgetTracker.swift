@@ -3,7 +3,7 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// The disruption budgets of a view, with what one plan has spent of them so far.
+/// Tracks the disruption budgets of a view, and how much of them the current plan has used.
 struct DisruptionBudgetTracker {
   private let view: ClusterView
   private var allowances: [StoreKey: Int64] = [:]
@@ -14,7 +14,7 @@ struct DisruptionBudgetTracker {
     self.view = view
   }
 
-  /// Returns those of the pods that their budgets do not let go, if they are evicted in this order.
+  /// Returns the pods whose eviction would violate a budget, if they are evicted in this order.
   mutating func protected(among pods: [StoredObject]) -> Set<StoreKey> {
     var spent: [StoreKey: Int64] = [:]
     return Set(
@@ -36,8 +36,8 @@ struct DisruptionBudgetTracker {
     allowances[budget.stored.key] = allowance(of: budget) - 1
   }
 
-  /// Returns the step that evicts a pod and charges its budget; nil if that has to wait for the
-  /// next plan. A forced eviction passes by a budget that refuses.
+  /// Returns the step that evicts a pod and charges its budget, or nil if that must wait for the
+  /// next plan. A forced eviction bypasses the budget.
   mutating func evictionStep(
     of pod: StoredObject, _ options: DeleteOptions, isForced: Bool, at now: WallTime
   ) -> Step? {

@@ -1,11 +1,11 @@
 import Base
 import Objects
 
-/// Finds a node on which a pod would fit if some pods of lower priority went.
+/// Finds a node on which a pod would fit if some lower-priority pods were evicted.
 ///
-/// It follows Kubernetes' DefaultPreemption with two differences. Only a system-critical pod may
-/// break a disruption budget. And pods that are leaving anyway count as gone, so the question can
-/// be asked again at any time, by any scheduler, and names only the victims that are still needed.
+/// It follows Kubernetes' DefaultPreemption, with two differences. Only a system-critical pod may
+/// violate a disruption budget. Terminating pods count as already removed, so the search can be
+/// repeated at any time, by any scheduler, and returns only the victims that are still needed.
 struct Preemption {
   let signature: PodSignature
   let filters: NodeFilters
@@ -15,13 +15,13 @@ struct Preemption {
 
   struct Choice {
     let nodeIndex: Int
-    /// The most important one comes first.
+    /// Sorted with the most important pod first.
     let victims: [AssignedPod]
     let violatedBudgets: Int
     let isForced: Bool
   }
 
-  /// Why no room can be made on a node, or on any.
+  /// The reason why preemption fails on a node, or on all nodes.
   enum Failure: Error {
     case notHelpful
     case budget
@@ -29,7 +29,7 @@ struct Preemption {
 
   /// The priority of `system-cluster-critical`.
   private static let criticalPriority: Int64 = 2_000_000_000
-  /// So many nodes on which room can be made are enough to choose from.
+  /// The search stops after this many candidate nodes.
   private static let choicesMax = 100
 
   init(for signature: PodSignature, _ filters: NodeFilters) {
@@ -37,8 +37,8 @@ struct Preemption {
     mayViolateBudgets = signature.priority >= Self.criticalPriority
   }
 
-  /// Keeps to the nominated node while room can be made there. `earlierVictims` are the victims that this
-  /// plan has chosen for other pods, and the search begins at the place `first`.
+  /// Prefers the nominated node if preemption works there. `earlierVictims` are the victims that
+  /// this plan has chosen for other pods. The search starts at the node index `first`.
   func choose(
     in snapshot: SchedulerSnapshot, from first: Int, earlierVictims: Set<StoreKey>,
     budgets: inout DisruptionBudgetTracker
@@ -65,8 +65,8 @@ struct Preemption {
     return best.map(Result.success) ?? .failure(failure)
   }
 
-  /// Takes all lesser pods away, and then gives back as many as possible: first those that a budget
-  /// protects, then the more important ones.
+  /// Removes all lower-priority pods, and then adds back as many as possible: first those that a
+  /// budget protects, then the more important ones.
   private func choice(
     at nodeIndex: Int, in snapshot: SchedulerSnapshot, _ earlierVictims: Set<StoreKey>,
     _ budgets: inout DisruptionBudgetTracker
@@ -83,7 +83,8 @@ struct Preemption {
       trial.remove(assigned)
       if !isRemoved { lowerPriority.append(assigned) }
     }
-    // This also fails for a pod that must be near one of the lesser pods, as in Kubernetes.
+    // As in Kubernetes, this also fails for a pod with required affinity to one of the removed
+    // pods.
     guard trial.fits else { return .failure(.notHelpful) }
     lowerPriority.sort(by: Self.isMoreImportant)
     let protected = budgets.protected(among: lowerPriority.reversed().map(\.pod))
@@ -105,7 +106,7 @@ struct Preemption {
         isForced: mayViolateBudgets))
   }
 
-  /// A higher priority is more important, and then a longer life.
+  /// Orders by higher priority, then by earlier creation.
   private static func isMoreImportant(_ left: AssignedPod, _ right: AssignedPod) -> Bool {
     guard left.priority == right.priority else { return left.priority > right.priority }
     return left.pod.createRevision < right.pod.createRevision
@@ -113,8 +114,8 @@ struct Preemption {
 }
 
 extension Preemption.Choice {
-  /// Kubernetes' order of nodes: the fewest broken budgets, the lowest priority of the first
-  /// victim, the fewest victims, the lowest sum of their priorities, the youngest first victim.
+  /// Kubernetes' order of candidates: the fewest violated budgets, the lowest priority of the first
+  /// victim, the fewest victims, the lowest sum of priorities, the newest first victim.
   fileprivate var cost: [Int64] {
     guard let first = victims.first else { return [] }
     let sum = victims.reduce(Int64(0)) { $0 + Int64(Int32(clamping: $1.priority)) }

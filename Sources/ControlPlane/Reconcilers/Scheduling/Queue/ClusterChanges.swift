@@ -1,14 +1,14 @@
 import Objects
 
-/// Collects the changes since the last plan that could help a pod which fits nowhere.
+/// Collects the changes since the last plan that could make an unschedulable pod schedulable.
 struct ClusterChanges {
-  /// The nodes that a pod has left.
+  /// The nodes from which a pod was removed.
   private var freed: Set<String> = []
-  /// The cohorts of the pods that came or went.
+  /// The classes of the pods that were added or removed.
   private var podClasses: Set<PodClass> = []
-  /// The groups of which a further pod has a node.
+  /// The pod groups in which another pod was bound.
   private(set) var grownGroups: Set<PodGroup.Name> = []
-  /// The nodes that have changed, as they were before; nil for a new one.
+  /// The previous state of each changed node, or nil for a new node.
   private var formerNodes: [String: NodeState?] = [:]
   private var storageChanged = false
   private var namespacesChanged = false
@@ -49,7 +49,7 @@ struct ClusterChanges {
     if assigned.pod.pod?.claims.isEmpty == false { storageChanged = true }
   }
 
-  /// Tells whether the pod might fit now, or whether a node refuses it for another reason.
+  /// Returns whether the pod might fit now, or a node now rejects it for a different reason.
   func mayHelp(_ signature: PodSignature, in snapshot: SchedulerSnapshot) -> Bool {
     let (pod, hasClaims) = (signature.requirements, signature.claimOwnerUID != nil)
     let hasInterPodTerms =
@@ -66,7 +66,7 @@ struct ClusterChanges {
     return formerNodes.contains { name, before in
       guard let before, let node = snapshot.node(named: name) else { return true }
       let failure = StaticFilters.failure(of: pod, by: node)
-      // Labels make the domains of neighbours, and the places of volumes.
+      // Node labels determine topology domains and the reachability of volumes.
       return failure != StaticFilters.failure(of: pod, by: before)
         || (failure == nil && !node.hasSameCapacity(of: before)) || hasInterPodTerms || hasClaims
     }

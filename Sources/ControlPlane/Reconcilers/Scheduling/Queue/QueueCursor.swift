@@ -2,16 +2,17 @@ import Base
 import Objects
 import ReconcilerKit
 
-/// The next pod of a line. The least turn is taken first.
+/// The position of the next pod in a queue bucket. The lowest cursor is scheduled first.
 struct QueueCursor: Comparable {
   let bucket: Int
   private(set) var position = 0
   private var creationOrder: CreationOrder
   let priority: Int64
-  /// The pod cannot go elsewhere, so it must come before one that could take its room: it is
-  /// nominated, a volume of it has its place, or a part of its group runs.
+  /// Whether the pod cannot go elsewhere, and so must precede pods that could take its capacity: it
+  /// is nominated, one of its volumes is tied to a node, or part of its group is running.
   private let isPinned: Bool
-  /// Packing works best with the large pods first. It is 0 for a profile that does not pack.
+  /// The pod's relative size, because bin packing works best with large pods first. 0 for other
+  /// profiles.
   private let size: Int64
 
   init(
@@ -43,7 +44,7 @@ struct QueueCursor: Comparable {
   }
 }
 
-/// Orders pods by age, the oldest first, and by name where they were made in the same second.
+/// Orders pods by age, oldest first, and by name if they were created in the same second.
 struct CreationOrder: Comparable {
   private let created: Int64
   private let namespace: String

@@ -2,35 +2,36 @@ import Base
 import Objects
 import ReconcilerKit
 
-/// The pods that wait for a node, in lines of pods that are alike.
+/// The pods that wait to be scheduled, in buckets of equivalent pods.
 ///
-///     a pod comes --> active --one fits nowhere--> parked --a change could help--> active
+///     new pod --> active --a pod fits nowhere--> unschedulable --a change could help--> active
 ///
-/// One refusal thus answers a whole line, and a parked line costs nothing while it waits.
+/// One scheduling failure thus applies to a whole bucket, and an unschedulable bucket costs nothing
+/// while it waits.
 struct SchedulingQueue {
-  /// By their numbers, which rise in the order in which they were opened.
+  /// The buckets by number. Numbers increase in creation order.
   private(set) var buckets: [Int: Bucket] = [:]
   private(set) var active: Set<Int> = []
   private var numbers: [Bucket.Name: Int] = [:]
   private var bucketOfPod: [StoreKey: Int] = [:]
-  /// The parked lines with pods that may not know their verdict yet.
+  /// The unschedulable buckets with pods whose status may not show the verdict yet.
   private var bucketsToReport: Set<Int> = []
   private var nextNumber = 0
 
   struct Bucket {
     enum Name: Hashable {
       case equivalent(PodSignature)
-      /// The pods of a group are placed as one, however they differ.
+      /// The pods of a group are scheduled together, even if they differ.
       case group(PodGroup.Name)
     }
 
     let name: Name
-    /// In the order of `CreationOrder`.
+    /// Sorted by `CreationOrder`.
     fileprivate(set) var pods: [StoredObject] = []
-    /// The reason for which it was parked last.
+    /// The reason why the bucket was last found unschedulable.
     fileprivate var verdict: SchedulingVerdict?
     fileprivate var unreportedPods: Set<StoreKey> = []
-    /// Before this time none of them may be told.
+    /// No pod's status may be updated before this time.
     fileprivate var nextReportTime: WallTime?
 
     fileprivate func index(of pod: StoredObject) -> Int {
@@ -48,7 +49,7 @@ struct SchedulingQueue {
 
   // MARK: - Pods
 
-  /// Either is nil where the pod did not, or does not, wait for this scheduler.
+  /// Updates a pod. Either argument is nil if that version is not waiting for this scheduler.
   mutating func replace(_ old: StoredObject?, by new: StoredObject?) {
     let former = old.flatMap { remove($0) }
     if let new { add(new) }
@@ -58,7 +59,7 @@ struct SchedulingQueue {
     bucketsToReport.remove(former)
   }
 
-  /// Returns the number of the line that the pod was in.
+  /// Removes a pod and returns the number of its bucket.
   private mutating func remove(_ pod: StoredObject) -> Int? {
     guard let number = bucketOfPod.removeValue(forKey: pod.key),
       let index = buckets[number]?.index(of: pod)
@@ -90,7 +91,7 @@ struct SchedulingQueue {
     return nextNumber
   }
 
-  // MARK: - Parking
+  // MARK: - Unschedulable pods
 
   mutating func markUnschedulable(_ number: Int, because verdict: SchedulingVerdict) {
     active.remove(number)
@@ -120,8 +121,8 @@ struct SchedulingQueue {
     }
   }
 
-  /// Adds the steps that tell parked pods why, up to `stepsMax` in all. Pods for which the plan
-  /// holds room have found a node before their line was parked.
+  /// Adds the steps that report why pods are unschedulable, up to `stepsMax` in total. The pods in
+  /// `reserved` are skipped: they were assigned a node before their bucket became unschedulable.
   mutating func addReportSteps(
     in plan: inout Plan, stepsMax: Int, reserved: Set<StoreKey>, now: WallTime
   ) {

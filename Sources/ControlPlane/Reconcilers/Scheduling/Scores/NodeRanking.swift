@@ -1,16 +1,16 @@
 import Base
 import Objects
 
-/// Keeps the nodes in order for pods that are alike and mind no others, so that a pod costs as much
-/// as the nodes that have changed since the last one, and not as all nodes.
+/// Keeps the nodes ranked for equivalent pods without inter-pod constraints, so that scheduling a
+/// pod only examines the nodes that have changed since the last one.
 ///
-/// Most scores compare a node with the others, so nodes have no lasting order. But nodes that are
-/// alike to all those scores differ only by their resources, and lie on one heap by these. The best
-/// node is thus on top of one of a few heaps.
+/// Most scores are relative to other nodes, so there is no stable total order. But nodes with the
+/// same inputs to those scores differ only in their resource scores, and share a heap. The best
+/// node is thus at the top of one of a few heaps.
 struct NodeRanking {
   private var heaps: [Traits: Heap<Entry>] = [:]
   private var feasible: Set<Int> = []
-  /// The snapshot's version that was read last.
+  /// The snapshot version that was last read.
   private(set) var version: Int?
 
   /// Nodes with equal traits get the same scores, apart from those for their resources.
@@ -22,7 +22,7 @@ struct NodeRanking {
     let images: [Int64?]
   }
 
-  /// The best one comes first. It is out of date once its node has another version.
+  /// A heap entry. The best sorts first. It is stale once its node has another version.
   private struct Entry: Comparable {
     let score: Int64
     let tieBreaker: UInt64
@@ -34,7 +34,8 @@ struct NodeRanking {
     }
   }
 
-  /// Every call must be for pods that are alike, by the same profile.
+  /// Returns the best node of each heap. Every call must be for equivalent pods and the same
+  /// profile.
   mutating func candidates(
     for signature: PodSignature, _ profile: SchedulerProfile, in snapshot: SchedulerSnapshot,
     random: inout PRNG

@@ -1,13 +1,13 @@
 import Objects
 
-/// Nodes that take a pod, to be scored against each other.
+/// The feasible nodes for a pod, to be scored against each other.
 struct CandidateNodes {
   var indexes: [Int]
-  /// How many nodes they stand for. A ranking leaves out those that cannot be the best.
+  /// The total number of feasible nodes. A ranking omits those that cannot be the best.
   var count: Int
 }
 
-/// How well each candidate suits a pod.
+/// Scores the candidate nodes for a pod.
 struct NodeScores {
   let signature: PodSignature
   let topology: TopologyCounts
@@ -26,7 +26,7 @@ struct NodeScores {
     return totals
   }
 
-  /// The places with the highest total.
+  /// The indexes of the nodes with the highest total.
   var best: [Int] {
     guard candidates.indexes.count > 1 else { return candidates.indexes }
     let totals = totals
@@ -34,7 +34,7 @@ struct NodeScores {
     return totals.indices.filter { totals[$0] == highest }.map { candidates.indexes[$0] }
   }
 
-  /// Returns nil where the plugin has nothing to say of this pod.
+  /// Returns nil if the plugin does not apply to this pod.
   func scores(by plugin: ScorePlugin) -> [Int64]? {
     let pod = signature.requirements
     switch plugin {
@@ -83,7 +83,7 @@ struct NodeScores {
     return SpreadScores(siblingCounts, profile.spreading, candidates, snapshot)
   }
 
-  /// The sums of the preferences' weights, stretched from the lowest to the highest.
+  /// The sums of the preference weights, normalized between the lowest and the highest.
   private var interPodAffinity: [Int64]? {
     let counts = topology.domainCounts.filter {
       $0.role == .preferred || $0.role == .existingAffinity
@@ -99,8 +99,9 @@ struct NodeScores {
     return Self.normalized(sums.map { $0 - least })
   }
 
-  /// The bytes that need no pull, between 23 MiB and 1,000 MiB for each container. An image counts
-  /// by the share of nodes that have it, so that the first node to pull it does not draw all pods.
+  /// Scores the image bytes that need no pull, between 23 MiB and 1,000 MiB per container. Each
+  /// image is scaled by the share of nodes that have it, so that the first node to pull it does not
+  /// attract all pods.
   private func imageLocality(_ node: NodeState) -> Int64 {
     let bytes = signature.images.reduce(Int64(0)) { sum, image in
       guard let (name, size) = node.image(image) else { return sum }
@@ -113,7 +114,8 @@ struct NodeScores {
 }
 
 extension NodeState {
-  /// Finds an image as a pod spells it. Nodes report full names: `docker.io/library/nginx:latest`.
+  /// Finds an image by a pod's reference. Nodes report full names, such as
+  /// `docker.io/library/nginx:latest`.
   func image(_ reference: String) -> (name: String, bytes: Int64)? {
     guard !images.isEmpty else { return nil }
     let hasTag = reference.reversed().prefix { $0 != "/" }.contains(":")

@@ -1,6 +1,7 @@
 import Objects
 
-/// Scores how full a node would be with a pod. No other node bears on these scores.
+/// Scores a node's resource utilization with a pod added. These scores do not depend on other
+/// nodes.
 struct ResourceScores: Equatable {
   var strategy = Strategy.leastAllocated
   var resources = [Resource(name: "cpu", weight: 1), Resource(name: "memory", weight: 1)]
@@ -8,7 +9,8 @@ struct ResourceScores: Equatable {
   enum Strategy: Hashable {
     case leastAllocated
     case mostAllocated
-    /// RequestedToCapacityRatio: a broken line through points of rising utilization.
+    /// RequestedToCapacityRatio: a piecewise linear function through points of increasing
+    /// utilization.
     case ratio([Point])
   }
 
@@ -23,7 +25,7 @@ struct ResourceScores: Equatable {
     let weight: Int64
   }
 
-  /// Fuller nodes are better.
+  /// Whether fuller nodes score higher (bin packing).
   var packs: Bool { score(at: Score.max) > score(at: 0) }
 
   /// NodeResourcesFit: the weighted mean of the resources' scores.
@@ -37,8 +39,8 @@ struct ResourceScores: Equatable {
     return weights == 0 ? 0 : sum / weights
   }
 
-  /// NodeResourcesBalancedAllocation: processor and memory are taken to like shares. The deviation
-  /// of two numbers is half their distance. A pod that asks for neither does not mind.
+  /// NodeResourcesBalancedAllocation: prefers similar CPU and memory utilization. The standard
+  /// deviation of two numbers is half their difference. A pod that requests neither scores 0.
   static func balance(_ pod: PodRequirements, on node: NodeState) -> Int64 {
     guard pod.requests.cpuMilli > 0 || pod.requests.memoryBytes > 0 else { return 0 }
     let cpu = Score.share(
@@ -50,8 +52,8 @@ struct ResourceScores: Equatable {
     return Score.max - abs(cpu - memory) / 2
   }
 
-  /// Returns nil for what the node does not have, and for an extended resource that the pod does
-  /// not ask for.
+  /// Returns nil for a resource that the node lacks, and for an extended resource that the pod does
+  /// not request.
   private static func utilization(of name: String, _ pod: PodRequirements, _ node: NodeState)
     -> Int64?
   {
@@ -85,7 +87,7 @@ struct ResourceScores: Equatable {
 }
 
 extension ResourceAmounts {
-  /// Returns the amount of any resource by its name; that of `cpu` is in thousandths.
+  /// Returns the amount of any resource by name. `cpu` is in millicores.
   func amount(ofAny name: String) -> Int64 {
     switch name {
     case "cpu": cpuMilli

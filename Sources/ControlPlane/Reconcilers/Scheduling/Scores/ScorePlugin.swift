@@ -17,12 +17,12 @@ enum ScorePlugin: String, CaseIterable {
   }
 }
 
-/// Scores run from 0 to `max`. That is hundredths of Kubernetes' points, so that a small pod on a
-/// large node still makes a difference.
+/// Scores range from 0 to `max`. The unit is a hundredth of a Kubernetes point, so that a small pod
+/// on a large node still makes a difference.
 enum Score {
   static let max: Int64 = 10_000
 
-  /// Returns `part` of `total` as a score; 0 where the whole is nothing.
+  /// Returns `part` of `total` as a score, or 0 if `total` is 0.
   static func share(_ part: Int64, of total: Int64) -> Int64 {
     guard total > 0 else { return 0 }
     let bounded = Swift.min(Swift.max(0, part), total)

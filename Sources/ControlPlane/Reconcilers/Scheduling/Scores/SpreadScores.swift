@@ -1,13 +1,13 @@
 import Objects
 
-/// The score PodTopologySpread: nodes are better the fewer of the selected pods their domains have.
+/// The PodTopologySpread score: a node scores higher the fewer matching pods its domains have.
 struct SpreadScores {
-  /// For each constraint, the count in the domain of each candidate; nil where it has no domain.
+  /// For each constraint, the pod count in each candidate's domain, or nil if it has no domain.
   private var columns: [(counts: [Int64?], domains: Int, maxSkew: Int64)] = []
-  /// Candidates that lack a label of the pod's own constraints get no points.
+  /// Whether candidates that lack a label of the pod's own constraints score 0.
   private var requiresLabels = false
 
-  /// The skews by which pods without constraints of their own are spread; nil leaves one out.
+  /// The default `maxSkew` values for pods without their own constraints. Nil disables one.
   struct Defaults: Equatable {
     var overNodes: Int64? = 3
     var overZones: Int64? = 5
@@ -15,7 +15,7 @@ struct SpreadScores {
     static let none = Defaults(overNodes: nil, overZones: nil)
   }
 
-  /// Scores by a pod's own constraints that say `ScheduleAnyway`.
+  /// Scores by a pod's own `ScheduleAnyway` constraints.
   init(_ spreads: [SpreadCount], _ candidates: CandidateNodes, _ snapshot: SchedulerSnapshot) {
     requiresLabels = true
     for spread in spreads where !spread.term.isRequired {
@@ -47,8 +47,8 @@ struct SpreadScores {
     columns.append((domains.map { $0.map { counts[$0] ?? 0 } }, distinct, maxSkew))
   }
 
-  /// Kubernetes' formula: a pod weighs the logarithm of two more than the number of domains, and
-  /// a larger skew waters the differences down. It is nil without a constraint.
+  /// Kubernetes' formula: each pod weighs the logarithm of the number of domains plus two, and a
+  /// larger `maxSkew` reduces the differences. Nil without a constraint.
   var scores: [Int64]? {
     guard let count = columns.first?.counts.count else { return nil }
     var sums = [Double?](repeating: 0, count: count)
@@ -71,7 +71,7 @@ struct SpreadScores {
     }
   }
 
-  /// The natural logarithm by the series of the area tangent, since a pure target has no libm.
+  /// The natural logarithm, computed with the atanh series because this target does not link libm.
   private static func logarithm(_ number: Double) -> Double {
     let ratio = (number.significand - 1) / (number.significand + 1)
     var (sum, power) = (0.0, ratio)

@@ -1,7 +1,7 @@
 import Base
 import Objects
 
-/// A pod that takes room on a node, or for which a plan holds room there.
+/// A pod that uses capacity on a node, or for which a plan has reserved capacity.
 struct AssignedPod {
   var pod: StoredObject
   let name: String
@@ -11,7 +11,7 @@ struct AssignedPod {
   let siblings: Siblings?
   let group: PodGroup.Name?
 
-  /// `state` is for a pod that is not being deleted.
+  /// `state` applies unless the pod is being deleted.
   init(_ pod: StoredObject, state: PodClass.State = .active) {
     let (meta, info) = (pod.meta, pod.pod)
     (self.pod, name) = (pod, pod.objectKey?.name ?? "")
@@ -24,30 +24,30 @@ struct AssignedPod {
     group = PodGroup(meta)?.name
   }
 
-  /// Returns nil for a pod that has no node or has ended.
+  /// Returns nil for a pod that is not bound or is in a terminal phase.
   init?(bound pod: StoredObject?) {
     guard let pod, let info = pod.pod, !info.node.isEmpty, !info.isTerminal else { return nil }
     self.init(pod)
   }
 
-  /// Empty while room is only held for the pod.
+  /// The node's name, or empty while the pod is only assumed.
   var node: String { pod.indexFields.node }
 
-  /// Tells whether both mean the same to every other pod.
+  /// Returns whether both pods have the same effect on the scheduling of other pods.
   func isEquivalent(_ other: AssignedPod) -> Bool {
     node == other.node && requirements == other.requirements && priority == other.priority
       && podClass == other.podClass && siblings == other.siblings && group == other.group
   }
 }
 
-/// Pods that no affinity and no spread constraint can tell apart. A term is matched against each
-/// cohort, and not against each pod.
+/// A class of pods that no affinity or spread constraint can distinguish. Terms are matched once
+/// per class instead of once per pod.
 final class PodClass: Hashable, Sendable {
   let namespace: String
   let labels: [String: String]
   let interPodTerms: PodAffinityRules?
   let state: State
-  /// Computed once, because a cohort is a member of many sets.
+  /// The hash, computed once because a class is a member of many sets.
   private let digest = Memo<Int>()
 
   init(namespace: String, labels: [String: String], interPodTerms: PodAffinityRules?, state: State)
@@ -75,21 +75,21 @@ final class PodClass: Hashable, Sendable {
 
   enum State {
     case active
-    /// The pod is being deleted.
     case terminating
-    /// The pod waits for its victims to go. Others keep away from it, but cannot rely on it.
+    /// The pod waits for its victims to terminate. It counts for anti-affinity, but not for
+    /// required affinity.
     case nominated
   }
 }
 
-/// Pods that do the same work, so that losing one node must not lose them all.
+/// Pods that do the same work, and are spread so that one node failure does not affect all of them.
 enum Siblings: Hashable {
-  /// Those of one controller.
+  /// The pods of one controller.
   case owner(uid: String)
-  /// Pods without a controller: those of a namespace with the same labels.
+  /// Pods without a controller that have the same namespace and labels.
   case labels([String: String], namespace: String)
 
-  /// Nil for a pod that is like no other.
+  /// Returns nil for a pod without a controller and without labels.
   init?(_ pod: ObjectMeta) {
     if let owner = pod.controller {
       self = .owner(uid: owner.uid)

@@ -2,24 +2,25 @@ import Base
 import JSON
 import Objects
 
-/// One node and what its pods take of it.
+/// One node and the resources that its pods use.
 struct NodeState {
-  /// A bind compares this, so it follows every write of the Node.
+  /// The latest Node object. A bind compares it, so it is updated with every write.
   var object: StoredObject
   private let fixed: FixedState
   private(set) var assignedPods: [AssignedPod] = []
   private(set) var requested = ResourceAmounts()
-  /// As `requested`, but containers that ask for nothing count a little: for scores.
+  /// Like `requested`, but with a small default for containers without requests. Used for scores.
   private(set) var scoredCPUMilli: Int64 = 0
   private(set) var scoredMemoryBytes: Int64 = 0
   private(set) var ports: [HostPort] = []
-  /// The number of the snapshot's last change to this node.
+  /// The snapshot version of the last change to this node.
   var version = 0
 
   static let zoneLabel = "topology.kubernetes.io/zone"
   private static let hostLabel = "kubernetes.io/hostname"
 
-  /// No placement changes this part. It is one reference, as a search copies every state it sees.
+  /// The part that no placement changes. It is a single reference, because a search copies every
+  /// state that it visits.
   private final class FixedState: Sendable {
     let name: String
     let meta: ObjectMeta
@@ -44,7 +45,7 @@ struct NodeState {
     (self.object, fixed) = (object, FixedState(object, key.name, info))
   }
 
-  /// The name is the key's. The object might say another of itself.
+  /// The name from the key, which the object's metadata might contradict.
   var name: String { fixed.name }
   var meta: ObjectMeta { fixed.meta }
   var info: NodeSummary { fixed.info }
@@ -52,7 +53,7 @@ struct NodeState {
   /// The sizes of its images in bytes, under each of their names.
   var images: [String: Int64] { fixed.images }
 
-  /// Returns the value of a topology's label. The two that nearly all pods use need no look-up.
+  /// Returns the value of a topology label. The two most common labels are cached.
   func domain(_ key: String) -> String? {
     if key.hasBytes(of: Self.zoneLabel) { return fixed.zone }
     return key.hasBytes(of: Self.hostLabel) ? fixed.host : fixed.meta.labels[key]
@@ -60,7 +61,7 @@ struct NodeState {
 
   var podCount: Int64 { Int64(assignedPods.count) }
 
-  /// Returns whether every filter says the same of both nodes, given the same pods.
+  /// Returns whether every filter gives the same result for both nodes, given the same pods.
   func isEquivalentForFilters(_ other: NodeState) -> Bool {
     info.taints == other.info.taints && info.isUnschedulable == other.info.isUnschedulable
       && hasSameCapacity(of: other) && meta.labels == other.meta.labels
@@ -75,17 +76,17 @@ struct NodeState {
     count(assigned.requirements)
   }
 
-  /// Takes a pod off the node and returns it; nil if it was not there.
+  /// Removes and returns a pod, or returns nil if it is not on the node.
   mutating func remove(_ pod: StoreKey) -> AssignedPod? {
     guard let index = index(of: pod) else { return nil }
     let assigned = assignedPods.remove(at: index)
-    // Sums stop at the largest number, so nothing can be subtracted from them.
+    // The sums saturate, so they are recomputed instead of decremented.
     (requested, scoredCPUMilli, scoredMemoryBytes, ports) = (ResourceAmounts(), 0, 0, [])
     for index in assignedPods.indices { count(assignedPods[index].requirements) }
     return assigned
   }
 
-  /// Takes a newer state of a pod that means the same to others.
+  /// Replaces a pod with a newer, equivalent version.
   mutating func refresh(_ pod: StoredObject) {
     guard let index = index(of: pod.key) else { return }
     assignedPods[index].pod = pod
@@ -93,7 +94,7 @@ struct NodeState {
 
   private func index(of pod: StoreKey) -> Int? {
     guard case .object(let key) = pod else { return nil }
-    // The name tells nearly all pods apart, and is compared without a copy of the key.
+    // The name distinguishes nearly all pods, and is compared without copying the key.
     return assignedPods.indices.last {
       assignedPods[$0].name == key.name && assignedPods[$0].pod.key == pod
     }
@@ -107,7 +108,7 @@ struct NodeState {
   }
 }
 
-/// The sum, or the largest number where it does not fit.
+/// Returns the sum, or the largest value on overflow.
 func saturatingSum(_ left: Int64, _ right: Int64) -> Int64 {
   let (sum, overflow) = left.addingReportingOverflow(right)
   return overflow ? .max : sum

@@ -1,7 +1,7 @@
 import Objects
 
-/// An index of cohorts by their labels and by the labels that their affinities select. Without it,
-/// scheduling a pod with an affinity would test every application in the cluster.
+/// An index of pod classes by their labels and by the labels that their affinities select. Without
+/// it, scheduling a pod with an affinity would test every application in the cluster.
 struct PodClassIndex {
   private struct Label: Hashable {
     let name: String
@@ -34,8 +34,8 @@ struct PodClassIndex {
     }
   }
 
-  /// Returns a superset of the cohorts that a term of this one selects, or whose terms select this
-  /// one. Returns nil if one of its terms requires no label value, and so may select any cohort.
+  /// Returns a superset of the classes that this one's terms select, or whose terms select this
+  /// one. Returns nil if one of its terms requires no label value, and so may select any class.
   func candidates(for podClass: PodClass) -> Set<PodClass>? {
     var found = bySelectedLabel[nil] ?? []
     for label in Self.labels(of: podClass) { found.formUnion(bySelectedLabel[label] ?? []) }

@@ -1,32 +1,32 @@
 import Objects
 import ReconcilerKit
 
-/// The nodes with what is taken of each, kept up change by change. A node's *place* is its index in
-/// `nodes`, which holds until a node goes.
+/// The nodes and their used resources, updated incrementally. A node is identified by its index in
+/// `nodes`, which is valid until a node is removed.
 struct SchedulerSnapshot {
   private(set) var nodes: [NodeState] = []
   private(set) var nodeIndexes: [String: Int] = [:]
-  /// How many pods of each cohort are at each place.
+  /// The number of pods of each class on each node.
   private(set) var podClasses: [PodClass: [Int: Int64]] = [:]
-  /// The cohorts whose affinities may bear on other pods.
+  /// The pod classes whose affinities may affect other pods.
   private(set) var classesWithAffinity: Set<PodClass> = []
   private var podClassIndex = PodClassIndex()
   private(set) var siblingCounts: [Siblings: SiblingCounts] = [:]
-  /// How many pods have each priority.
+  /// The number of pods with each priority.
   private(set) var priorities: [Int64: Int64] = [:]
-  /// How many pods of each group have a node and stay.
+  /// The number of bound, non-terminating pods in each pod group.
   private(set) var groups: [PodGroup.Name: Int64] = [:]
-  /// How many nodes have each image.
+  /// The number of nodes that have each image.
   private(set) var imageNodeCounts: [String: Int64] = [:]
   private(set) var namespaceLabels: [String: [String: String]] = [:]
   /// The last readable state of the pods whose keys are unreadable. They keep running.
   private var unreadablePods: [StoreKey: AssignedPod] = [:]
-  /// Counts the changes to nodes.
+  /// Incremented with each change to a node.
   private(set) var version = 0
-  /// The places of the latest changes, the last of which has the number `version`.
+  /// The node indexes of the latest changes. The last one has the number `version`.
   private var journal: [Int] = []
 
-  /// Where siblings are.
+  /// The number of sibling pods per node and per zone.
   struct SiblingCounts: Equatable {
     var byNode: [Int: Int64] = [:]
     var byZone: [String: Int64] = [:]
@@ -44,14 +44,15 @@ struct SchedulerSnapshot {
 
   func node(named name: String) -> NodeState? { nodeIndexes[name].map { nodes[$0] } }
 
-  /// Returns at least the cohorts that a term of this one selects, or whose terms select this one.
+  /// Returns a superset of the classes that this one's terms select, or whose terms select this
+  /// one.
   func podClasses(relatedTo podClass: PodClass) -> [PodClass] {
     podClassIndex.candidates(for: podClass).map(Array.init) ?? Array(podClasses.keys)
   }
 
   func hasPod(below priority: Int64) -> Bool { priorities.keys.contains { $0 < priority } }
 
-  /// Returns the places that have changed since a version; nil if that was too long ago.
+  /// Returns the indexes of the nodes that changed since a version, or nil if it is too old.
   func changes(since earlier: Int) -> ArraySlice<Int>? {
     version - earlier <= journal.count ? journal.suffix(version - earlier) : nil
   }
@@ -90,14 +91,14 @@ struct SchedulerSnapshot {
   }
 
   private mutating func touch(_ nodeIndex: Int) {
-    // Whoever has to read so many changes can as well look at every node.
+    // Reading this many changes would cost more than examining every node.
     if journal.count > 4 * nodes.count + 64 { journal.removeAll(keepingCapacity: true) }
     journal.append(nodeIndex)
     version += 1
     if nodeIndex < nodes.count { nodes[nodeIndex].version = version }
   }
 
-  // MARK: - Following the view
+  // MARK: - Applying view changes
 
   mutating func update(old: StoredObject?, new: StoredObject?, in view: ClusterView) {
     guard let key = (new ?? old)?.objectKey else { return }
@@ -126,7 +127,7 @@ struct SchedulerSnapshot {
     }
     if let old, let nodeIndex = nodeIndexes[old.node] { remove(old.pod.key, at: nodeIndex) }
     guard let new, let nodeIndex = nodeIndexes[new.node] else { return }
-    // A node that came in the same Txn has brought the pod already.
+    // A node that was added in the same Txn already includes the pod.
     remove(new.pod.key, at: nodeIndex)
     add(new, at: nodeIndex)
   }
@@ -176,7 +177,7 @@ struct SchedulerSnapshot {
 }
 
 extension Dictionary where Value == Int64 {
-  /// Adds to the count under a key, which goes when its count is zero.
+  /// Adds to a key's count, and removes the key when the count is zero.
   mutating func count(_ key: Key, by step: Int64) {
     let sum = self[key, default: 0] + step
     self[key] = sum == 0 ? nil : sum

@@ -1,17 +1,17 @@
 import Objects
 
-/// How many pods that one spread constraint selects are in each of its domains.
+/// The number of pods that one spread constraint selects in each of its domains.
 struct SpreadCount {
   let term: SpreadTerm
-  /// This is 1 if the constraint selects the pod itself, and 0 otherwise.
+  /// 1 if the constraint selects the pod itself, otherwise 0.
   let ownCount: Int64
   /// A node counts only if it has all these labels.
   private let keys: [String]
   private let requirements: PodRequirements
   private(set) var byDomain: [String: Int64] = [:]
-  /// How many domains have each count.
+  /// The number of domains with each count.
   private var domainsByCount: [Int64: Int64] = [:]
-  /// The count of the emptiest domain.
+  /// The lowest count of any domain.
   private(set) var minimum: Int64 = 0
 
   /// Returns an empty count for each constraint of a pod.
@@ -20,7 +20,7 @@ struct SpreadCount {
     return terms.map { Self($0, keys: keys[$0.isRequired] ?? [], for: pod, nodes) }
   }
 
-  /// Begins with empty domains: those of the nodes that could take the pod at all.
+  /// Starts with a count of 0 for the domain of each eligible node.
   private init(_ term: SpreadTerm, keys: [String], for pod: PodSignature, _ nodes: [NodeState]) {
     (self.term, self.keys, requirements) = (term, keys, pod.requirements)
     ownCount = term.selects(pod.podClass.labels) ? 1 : 0

@@ -1,24 +1,25 @@
 import Objects
 
-/// Counts, for one pod, where the other pods are that it minds or that mind it. The filters and
-/// scores InterPodAffinity and PodTopologySpread read this.
+/// For one pod, counts the related pods in each topology domain. The InterPodAffinity and
+/// PodTopologySpread filters and scores read it.
 struct TopologyCounts {
   private let own: PodClass
   private let namespaceLabels: [String: [String: String]]
   private(set) var spreads: [SpreadCount] = []
   private(set) var domainCounts: [DomainCounts] = []
 
-  /// What other pods in the same domain mean. A *domain* is the nodes that share a label's value.
+  /// The relation to other pods in the same domain. A domain is the set of nodes that share a label
+  /// value.
   enum Role {
-    /// They meet all the affinities that the pod requires.
+    /// They match all of the pod's required affinity terms.
     case affinity
-    /// The pod must be apart from them.
+    /// They match one of the pod's required anti-affinity terms.
     case antiAffinity
-    /// They must be apart from the pod.
+    /// One of their required anti-affinity terms matches the pod.
     case existingAntiAffinity
-    /// They require to be near pods like this one.
+    /// One of their required affinity terms matches the pod.
     case existingAffinity
-    /// Either side has a preference. This counts their weights.
+    /// A preferred term of either pod matches. The count is the sum of the weights.
     case preferred
   }
 
@@ -34,7 +35,7 @@ struct TopologyCounts {
 
   private typealias Relation = (role: Role, topologyKey: String, weight: Int64)
 
-  /// Makes one that has counted nobody.
+  /// Creates an instance with no pods counted.
   init(of own: PodClass, namespaceLabels: [String: [String: String]]) {
     (self.own, self.namespaceLabels) = (own, namespaceLabels)
   }
@@ -52,24 +53,25 @@ struct TopologyCounts {
     }
   }
 
-  /// No other pod matters.
+  /// Whether no other pod affects this one.
   var isEmpty: Bool { own.interPodTerms == nil && domainCounts.isEmpty }
 
   var requiredAffinity: [PodTerm] { own.interPodTerms?.requiredAffinity ?? [] }
 
-  /// Nobody meets the required affinities yet, but the pod itself does: it may be the first.
+  /// Whether no pod matches the required affinities yet but the pod itself does, so that it may be
+  /// the first.
   var mayBeFirst: Bool {
     domainCounts.allSatisfy { $0.role != .affinity || $0.byDomain.isEmpty }
       && requiredAffinity.allSatisfy { selects($0, own) }
   }
 
-  /// Tells whether a pod of that cohort, by coming or going, can change what a filter says.
+  /// Returns whether adding or removing a pod of that class can change a filter's result.
   func isAffected(by podClass: PodClass) -> Bool {
     relations(of: podClass).contains { $0.role != .preferred && $0.role != .existingAffinity }
       || (own.interPodTerms?.spread ?? []).contains { $0.isRequired && counts(podClass, for: $0) }
   }
 
-  /// Counts pods that come to a node, or with a negative step pods that leave it.
+  /// Counts pods that are added to a node, or removed if `step` is negative.
   mutating func count(_ podClass: PodClass, on node: NodeState, by step: Int64) {
     guard own.interPodTerms != nil || podClass.interPodTerms != nil else { return }
     count(relations(of: podClass), spreads(counting: podClass), on: node, by: step)

@@ -2,13 +2,13 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// The claims and volumes of a view, with the choices that one plan has made about them so far.
+/// Tracks the claims and volumes of a view, and the choices of the current plan.
 struct VolumeBindingTracker {
   private let view: ClusterView
   private lazy var free = PersistentVolume.free(in: view)
-  /// By node: the bytes of the local volumes that have been requested and are not created yet.
+  /// For each node, the bytes of the local volumes that are requested but not created yet.
   private lazy var pendingLocalBytes: [String: Int64] = Self.pendingLocalBytes(in: view)
-  /// By StorageClass, for those with another provisioner than the built-in one.
+  /// The cached capacity of each StorageClass that uses an external provisioner.
   private var capacities: [String: StorageCapacity] = [:]
   private var chosen: [ObjectKey: VolumeFilter.ClaimState] = [:]
   private var claimsInUse: Set<ObjectKey> = []
@@ -17,8 +17,8 @@ struct VolumeBindingTracker {
     self.view = view
   }
 
-  /// Returns whether a volume of the pod has its place already. Such a pod cannot go elsewhere, so
-  /// it must have its turn before one that could take its room.
+  /// Returns whether a volume of the pod is already tied to a node. Such a pod cannot go elsewhere,
+  /// so it must be scheduled before pods that could take its capacity.
   static func isPinned(_ pod: StoredObject, in view: ClusterView) -> Bool {
     pod.claimKeys.contains {
       VolumeClaim(view[$0])?.selectedNode != nil
@@ -99,7 +99,8 @@ struct VolumeBindingTracker {
       .filter { $0.pod?.node.isEmpty == false && $0.pod?.isTerminal == false }.map(\.key)
   }
 
-  /// Notes that the filter's pod goes to a node, and returns the steps that get it volumes there.
+  /// Records that the filter's pod is placed on a node, and returns the steps that bind or
+  /// provision its volumes there.
   mutating func reserve(_ filter: VolumeFilter, on node: NodeState) -> [Step] {
     claimsInUse.formUnion(filter.claimStates.map(\.claim.key))
     return (filter.choices(on: node) ?? []).map { claim, volume in

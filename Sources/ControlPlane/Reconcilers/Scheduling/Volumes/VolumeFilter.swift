@@ -2,10 +2,10 @@ import Base
 import Objects
 import ReconcilerKit
 
-/// Tells on which nodes one pod can have the volumes of its claims.
+/// The filter for the nodes on which a pod's claims can have their volumes.
 struct VolumeFilter {
   var claimStates: [(claim: VolumeClaim, need: ClaimState)] = []
-  /// The pods that use a ReadWriteOncePod claim of this pod, which waits until they are gone.
+  /// The pods that use a ReadWriteOncePod claim of this pod, which must wait until they terminate.
   var conflictingPods: Set<StoreKey> = []
   var limits: VolumeLimits?
   /// Whether a node must be able to reserve the space of new local volumes. Otherwise it creates
@@ -14,18 +14,19 @@ struct VolumeFilter {
 
   enum ClaimState {
     case bound(PersistentVolume)
-    /// The volume is the claim's, but the binder has yet to say so.
+    /// The volume is reserved for the claim, but the binder has not completed the binding.
     case binding(PersistentVolume)
     case provisioning(node: String)
-    /// The claim waits for its first pod. It may have one of these volumes, or else a new one.
+    /// The claim waits for its first consumer. It can bind one of these volumes, or provision a new
+    /// one.
     case unbound([PersistentVolume], StorageClass, StorageCapacity)
     case impossible(FilterFailure)
   }
 
-  /// Each claim costs one of a Txn's 128 compares. The dispatcher looks at them all again.
+  /// Each claim uses one of a Txn's 128 compares. The dispatcher checks them all again.
   private static let guardsMax = 100
 
-  /// The pod may be bound to its node.
+  /// Whether all claims are bound, so that the pod can be bound.
   var isReady: Bool { claimStates.allSatisfy { if case .bound = $0.need { true } else { false } } }
 
   /// The volumes that the claims have already.
@@ -79,8 +80,8 @@ struct VolumeFilter {
     return true
   }
 
-  /// Returns the volume that each open claim would get on a node, where nil stands for a new one.
-  /// The whole is nil if one claim would get none.
+  /// Returns the volume that each unbound claim would get on a node, with nil for a new volume.
+  /// Returns nil if any claim would get none.
   func choices(on node: NodeState) -> [(claim: VolumeClaim, volume: PersistentVolume?)]? {
     var choices: [(claim: VolumeClaim, volume: PersistentVolume?)] = []
     for case (let claim, .unbound(let volumes, let storage, _)) in claimStates {
@@ -96,13 +97,13 @@ struct VolumeFilter {
 }
 
 extension PersistentVolume {
-  /// Each older label stands beside the one that has replaced it.
+  /// Each current label, paired with its deprecated equivalent.
   private static let zoneLabels = ["zone", "region"].map {
     ["topology.kubernetes.io/\($0)", "failure-domain.beta.kubernetes.io/\($0)"]
   }
 
-  /// The filter VolumeZone: a volume's label lists its zones with `__` between them. A node that
-  /// names neither zone nor region is in a cluster that has only one.
+  /// The VolumeZone filter. A volume's label lists its zones, separated by `__`. A node without
+  /// zone and region labels is assumed to be in a single-zone cluster.
   fileprivate func isInZone(of node: ObjectMeta) -> Bool {
     let labels = meta.labels
     guard !labels.isEmpty, Self.zoneLabels.joined().contains(where: { node.labels[$0] != nil })

@@ -10,7 +10,7 @@ struct ClaimBinding {
   let context: PlanContext
 
   var plan: Plan {
-    // All volumes and classes that were there before the claim must have their chance.
+    // All volumes and classes that existed before the claim must be in the view.
     let createRevision = claim.object.createRevision
     guard view.syncedRevision >= createRevision else { return .waiting(for: createRevision) }
     guard !claim.volumeName.isEmpty else { return search() }
@@ -47,20 +47,21 @@ struct ClaimBinding {
     return PendingClaim(claim: claim, view: view).plan
   }
 
-  /// Returns whether the plan for this unbound claim binds it, now that this volume is free.
+  /// Returns whether this unbound claim's plan would bind it, now that this volume is free.
   func isBindable(given volume: PersistentVolume) -> Bool {
     !claim.wasBound && !claim.meta.isBeingDeleted && canBindFreeVolumes
       && !claim.matches(among: [volume]).isEmpty
   }
 
-  /// The scheduler chooses for a class that waits for a consumer, unless provisioning was refused.
+  /// Whether the binder may choose a volume. For WaitForFirstConsumer the scheduler chooses, unless
+  /// provisioning was rejected.
   private var canBindFreeVolumes: Bool {
     claim.storageClass(in: view)?.waitsForConsumer != true
       || claim.selectedNode != nil && !VolumeRequest.isInProgress(for: claim, in: view)
   }
 
-  /// Among equals the claim's name decides, so that claims which come together do not all reach
-  /// for the same volume.
+  /// The best matching volume. Ties are broken by a hash of the claim's key, so that concurrent
+  /// claims do not all choose the same volume.
   private var bestFit: PersistentVolume? {
     let hash = Int(CRC32C.checksum(claim.object.keyBytes))
     if let exact = exactFit(startingAt: hash) { return exact }
@@ -70,7 +71,7 @@ struct ClaimBinding {
     return matches[hash % tiedCount]
   }
 
-  /// Returns a volume that offers just what the claim requests, if a short search finds one. No
+  /// Returns a volume that offers exactly what the claim requests, if a short search finds one. No
   /// volume can fit better, so the others need not be compared.
   private func exactFit(startingAt offset: Int) -> PersistentVolume? {
     if context.plantedBug.is(.volumeBoundTwice) { return nil }
@@ -116,7 +117,8 @@ struct ClaimBinding {
     return .update(from: claim.object, to: updated.json)
   }
 
-  /// The capacity is copied once. After that it is for whoever makes the volume grow to say.
+  /// Returns the status update. The capacity is copied only once, and is later updated by the
+  /// resizer.
   private func status(with volume: PersistentVolume) -> Intent? {
     var updated = CoreV1.PersistentVolumeClaim(claim.object)
     updated.status.phase = "Bound"

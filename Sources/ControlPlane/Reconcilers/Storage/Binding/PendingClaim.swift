@@ -3,13 +3,13 @@ import ObjectRules
 import Objects
 import ReconcilerKit
 
-/// Decides about a claim for which there is no volume: it gets the default class, is handed to its
-/// provisioner, or is told what it waits for.
+/// Handles a claim without a matching volume: sets the default class, passes it to its provisioner,
+/// or reports what it is waiting for.
 struct PendingClaim {
   let claim: VolumeClaim
   let view: ClusterView
 
-  /// Provisioners take up the claims that name them here.
+  /// The annotation by which provisioners recognize their claims.
   static let provisionerAnnotation = "volume.kubernetes.io/storage-provisioner"
   private static let betaProvisionerAnnotation = "volume.beta.kubernetes.io/storage-provisioner"
 

@@ -2,12 +2,13 @@ import Base
 public import Objects
 public import ReconcilerKit
 
-/// Binds claims to volumes and keeps the phases of both.
+/// Binds claims to volumes, and maintains the phases of both.
 ///
 ///     claim:   Pending --> Bound <--> Lost
 ///     volume:  Pending --> Available --> Bound --> Released --> Failed
 ///
-/// One transaction makes a claim and its volume name each other, and a second one sets both phases.
+/// One transaction sets the references between a claim and its volume, and a second one sets both
+/// phases.
 public struct VolumeBinder: Reconciler {
   public let name = "persistentvolume-binder"
   public let eventSource = "persistentvolume-controller"
@@ -29,11 +30,11 @@ public struct VolumeBinder: Reconciler {
     switch key.kind {
     case .persistentVolumeClaim: return [.object(key)] + members(.volumes(referencing: key))
     case .persistentVolume:
-      // The plan of a free volume looks for a claim, so it does not wake every unbound one.
+      // A free volume's own plan looks for a claim, so the unbound claims are not queued.
       let candidates: [WorkKey] = PersistentVolume(new)?.claimKey.map { [.object($0)] } ?? []
       return [.object(key)] + members(.claims(referencing: key.name)) + candidates
     case .storageClass: return members(.unboundClaims)
-    // Events expire, and a claim that still waits must still say why.
+    // Events expire, and a claim that is still waiting must still show the reason.
     case .event where new == nil:
       return VolumeClaim(old?.involvedObject(in: view)).map { [.object($0.key)] } ?? []
     default: return []
@@ -50,8 +51,8 @@ public struct VolumeBinder: Reconciler {
     return plan == .nothing && volume.isFree ? offer(volume, in: view, context: context) : plan
   }
 
-  /// Binds one claim that the free volume satisfies. The claim may take a volume that fits better,
-  /// so this one is planned again.
+  /// Binds one claim that the free volume satisfies. The claim may choose a better fitting volume,
+  /// so this volume is requeued.
   private func offer(_ volume: PersistentVolume, in view: ClusterView, context: PlanContext) -> Plan
   {
     func binding(_ object: StoredObject) -> ClaimBinding? {

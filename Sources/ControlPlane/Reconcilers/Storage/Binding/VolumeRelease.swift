@@ -16,7 +16,8 @@ struct VolumeRelease {
     if volume.claimUID.isEmpty { return write(volume.transition(to: "Available", at: now)) }
     guard let claim else { return release() }
     if claim.volumeName.isEmpty { return .nothing }
-    // The claim has taken another volume, so one that was made for it is of no more use.
+    // The claim is bound to another volume, so a volume that was provisioned for it is no longer
+    // needed.
     return volume.provisioner != nil && volume.reclaimPolicy == "Delete" ? release() : unreserve()
   }
 
@@ -28,7 +29,8 @@ struct VolumeRelease {
     return write(volume.transition(to: "Failed", message: failure.message, at: now), event: failure)
   }
 
-  /// Only a provisioner deletes data, and only that of its own volumes.
+  /// The Event if the reclaim policy cannot be applied. Only a provisioner deletes data, and only
+  /// for its own volumes.
   private var reclaimFailure: PlannedEvent? {
     switch volume.reclaimPolicy {
     case "Delete" where volume.provisioner == nil:
@@ -42,7 +44,7 @@ struct VolumeRelease {
     }
   }
 
-  /// A user's reservation stays, for the next claim of that name.
+  /// Removes the reservation. One that a user set is retained for the next claim of that name.
   private func unreserve() -> Plan {
     let mark = PersistentVolume.boundByControllerAnnotation
     var updated = CoreV1.PersistentVolume(volume.object)

@@ -85,7 +85,7 @@ public struct AttachDetach: Reconciler {
     return VolumeAttachments(of: id, in: view, now: context.now).plan
   }
 
-  /// Lists a node's volumes in its status, which tools read before they remove a node.
+  /// Lists a node's volumes in its status, which tools check before they remove a node.
   private func status(of node: StoredObject, in view: ClusterView) -> Plan {
     var updated = CoreV1.Node(node)
     (updated.status.volumesInUse, updated.status.volumesAttached) = ([], [])

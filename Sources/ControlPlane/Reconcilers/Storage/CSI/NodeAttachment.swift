@@ -3,9 +3,9 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// One CSI volume on one node. The node's order for the volume records the phase:
+/// One CSI volume on one node. The node's desired volume entry records the phase:
 ///
-///     no order --> attaching --> in use <--> releasing --> detaching --> no order
+///     no entry --> attaching --> in use <--> releasing --> detaching --> no entry
 ///                      \---------------------------------------^
 ///
 /// A volume is detached only after the node has confirmed that it is unmounted, or after an
@@ -21,7 +21,7 @@ struct NodeAttachment {
   private let requiresAttach: Bool
   private let view: ClusterView
 
-  /// The field of an order that stores `requiresAttach`, so that it outlasts the CSIDriver object.
+  /// The field of the entry that stores `requiresAttach`, so that it outlasts the CSIDriver object.
   static let attachesField = "attaches"
 
   enum Phase: String {
@@ -52,7 +52,7 @@ struct NodeAttachment {
     phase = Phase(operation.entry)
     let driver = view[ObjectKey(.csiDriver, name: id.driver)].map { StorageV1.CSIDriver($0).spec }
     let required = driver?.attachRequired ?? true
-    // A pod can be created before the CSIDriver that says that no attach step is needed.
+    // A pod can be created before the CSIDriver that disables the attach step.
     let recorded = phase == .attaching ? nil : operation.entry?.json[Self.attachesField]?.bool
     requiresAttach = recorded ?? required
   }
@@ -116,7 +116,7 @@ struct NodeAttachment {
     }
   }
 
-  /// Returns the write that lets the node mount the volume; nil if the order is up to date.
+  /// Returns the write that lets the node mount the volume, or nil if the entry is up to date.
   private func useStep(for user: User) -> Step? {
     let desired = DesiredVolumeState.use(
       .init(

@@ -4,8 +4,8 @@ public import Objects
 public import ReconcilerKit
 import Registry
 
-/// Publishes what nodes report about storage. Their CSI drivers go into the CSINode and into the
-/// Node's topology labels, and their space for local volumes goes into an annotation of the Node.
+/// Publishes the storage information that nodes report. CSI drivers go into the CSINode and the
+/// Node's topology labels, and the space for local volumes goes into a Node annotation.
 public struct NodeStorage: Reconciler {
   public let name = "node-storage"
   public let fieldManager = "kubelet"
@@ -37,7 +37,7 @@ public struct NodeStorage: Reconciler {
     else { return .nothing }
     var updated = CoreV1.Node(node)
     updated.metadata.annotations[Self.reservableAnnotation] = storage["reservable"]?.string
-    // The list is absent while a node agent that has just started looks for its drivers.
+    // The list is absent while a newly started node agent discovers its drivers.
     let reported = storage["csiDrivers"]?.array
     var drivers: [StorageV1.CSINodeDriver] = []
     var events: [PlannedEvent] = []
@@ -55,7 +55,7 @@ public struct NodeStorage: Reconciler {
       let ids = StringMap(Dictionary(drivers.map { ($0.name, $0.nodeID) }) { first, _ in first })
       updated.metadata.annotations[Self.nodeIDAnnotation] = ids.isEmpty ? nil : ids.value.text()
     }
-    // The labels come first, because a provisioner reads those that the CSINode names.
+    // The labels are written first, because a provisioner reads those that the CSINode lists.
     guard node.isEquivalent(to: updated.json) else {
       return Plan([Step([.update(from: node, to: updated.json)])])
     }

@@ -9,7 +9,7 @@ struct VolumeAttachments {
   private let view: ClusterView
   private let now: WallTime
   private let volumes: [PersistentVolume]
-  /// One for each node that has the volume or needs it, in the order of the nodes' names.
+  /// One entry for each node that has or needs the volume, sorted by node name.
   private let nodes: [NodeAttachment]
 
   init(of id: CSIVolumeID, in view: ClusterView, now: WallTime) {

@@ -3,8 +3,8 @@ import ObjectRules
 public import Objects
 public import ReconcilerKit
 
-/// Makes the StorageClass `local-path` at the start, and whenever it is gone. Users' changes to it
-/// stay.
+/// Creates the StorageClass `local-path` at startup and whenever it is deleted. Users' changes to
+/// it are preserved.
 public struct LocalClassReconciler: Reconciler {
   public let name = "storageclass"
   public let electsLeader = true

@@ -2,14 +2,14 @@ import ObjectRules
 public import Objects
 public import ReconcilerKit
 
-/// Has nodes make, grow and delete volumes on their own disks. A volume's `DesiredVolumeState` also
-/// records how far its life has come:
+/// Directs nodes to create, expand and delete volumes on their local disks. A volume's
+/// `DesiredVolumeState` also records its lifecycle state:
 ///
-///     a claim has its node --> make --> ready: the PersistentVolume appears --> keep
-///     a claim names a deleted volume --> recover, which continues like make
-///     make --> the claim or the node is gone --> delete if empty
-///     keep --> released under the policy Delete --> delete --> deleted: no volume, no order
-///     keep --> the PersistentVolume is removed otherwise --> no order, and the data stays
+///     a claim has a node --> create --> ready: the PersistentVolume is created --> retain
+///     a claim refers to a deleted volume --> recover, which continues like create
+///     create --> the claim or the node is deleted --> delete if empty
+///     retain --> released with the policy Delete --> delete --> no volume, no entry
+///     retain --> the PersistentVolume is removed otherwise --> no entry, and the data remains
 public struct LocalProvisioner: Reconciler {
   public let name = "local-provisioner"
   public let eventSource = LocalProvisioner.identity
@@ -20,11 +20,11 @@ public struct LocalProvisioner: Reconciler {
     .objects(.limitRange), .objects(.namespace), .nodes,
   ]
 
-  /// StorageClasses name this provisioner so.
+  /// The provisioner name in StorageClasses.
   public static let identity = DefaultStorageClass.builtInProvisioner
-  /// Names the node that has a volume's data.
+  /// The annotation with the node that has a volume's data.
   static let nodeAnnotation = "keelson.dev/node"
-  /// Keeps a PersistentVolume until its reclaim policy has been carried out.
+  /// Retains a PersistentVolume until its reclaim policy has been applied.
   static let finalizer = "keelson.dev/local-volume"
 
   public init() {}
@@ -44,7 +44,7 @@ public struct LocalProvisioner: Reconciler {
         affected += claims + claims.compactMap { VolumeClaim($0).flatMap { view[$0.volumeKey] } }
       case .storageClass: affected += view.members(of: .unboundClaims)
       case .node where new?.node?.isReady != true: affected += view.entries(ofNode: key.name)
-      // Events expire, and a failure that lasts must still be told.
+      // Events expire, and a lasting failure must be reported again.
       case .event where new == nil: affected = old?.involvedObject(in: view).map { [$0] } ?? []
       default: break
       }

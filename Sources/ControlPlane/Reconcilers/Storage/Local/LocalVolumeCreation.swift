@@ -1,7 +1,7 @@
 import Objects
 import ReconcilerKit
 
-/// Decides the next write for a local volume that has no PersistentVolume.
+/// Plans the next write for a local volume that has no PersistentVolume yet.
 struct LocalVolumeCreation {
   let location: LocalVolumeID
   let operation: VolumeOperation
@@ -19,7 +19,7 @@ struct LocalVolumeCreation {
     }
   }
 
-  /// Nil if no claim wants this volume on this node.
+  /// The request for this volume on this node, or nil if no claim needs it.
   private var request: VolumeRequest? {
     guard let claim = VolumeClaim(view.object(uid: location.claimUID)),
       LocalVolumeID(of: claim.object) == location, view[location.volumeKey] == nil,
@@ -28,7 +28,8 @@ struct LocalVolumeCreation {
       let storage = claim.storageClass(in: view), storage.provisioner == LocalProvisioner.identity
     else { return nil }
     var request = VolumeRequest(claim: claim, storage: storage, owner: claim.volumeOwner(in: view))
-    // A quota may arrive while the node works, and the result must match the order that it got.
+    // A quota may be added while the node is working, and the result must match the desired state
+    // that the node received.
     if case .create(let bytes) = operation.desired {
       request.isUnlimited = bytes == DesiredVolumeState.unlimitedBytes
     } else if claim.meta.annotations[DesiredVolumeState.unlimitedAnnotation] == "true" {
@@ -55,7 +56,7 @@ struct LocalVolumeCreation {
           + "\"\(claim.key.namespace)/\(claim.key.name)\"")
       return write([operation.setDesired(request.desiredState)], event: event)
     }
-    // Until the taint has followed the condition, the scheduler could choose this node again.
+    // Until the node is tainted as well, the scheduler could choose it again.
     let isTainted =
       node.node?.taints.contains { $0.key == "node.kubernetes.io/unreachable" } == true
     if node.node?.isReady != true, isTainted, view[.heartbeat(location.node)] == nil {
@@ -81,8 +82,8 @@ struct LocalVolumeCreation {
       message: "Successfully provisioned volume \(location.name)\(caveat ?? "")")
   }
 
-  /// Without the annotation the scheduler chooses again. If it insists on a silent node, the claim
-  /// waits behind the order to delete, so the two do not go round in circles.
+  /// Removes the selected-node annotation, so that the scheduler chooses again. If it chooses the
+  /// same unresponsive node, the claim waits for the pending deletion, which prevents a loop.
   private func reschedule(_ request: VolumeRequest, because state: String) -> Plan {
     // No other node has the data.
     if case .recover = request.desiredState {
@@ -102,7 +103,8 @@ struct LocalVolumeCreation {
     ])
   }
 
-  /// Only a view that is as new as the order can say that its claim no longer wants it.
+  /// Deletes an unneeded volume if it is empty. Waits until the view is as recent as the entry,
+  /// because the claim may be missing from a stale view.
   private func abandon() -> Plan {
     guard view.unreadableObjects(.persistentVolumeClaim).isEmpty else { return .nothing }
     let entryRevision = operation.entry?.modRevision ?? 0
@@ -110,7 +112,7 @@ struct LocalVolumeCreation {
       ? .waiting(for: entryRevision) : write([operation.setDesired(.deleteIfEmpty)])
   }
 
-  /// The step depends on the claim that its event is about, and on that claim's namespace.
+  /// Returns a plan that is guarded by the Event's claim and that claim's namespace.
   private func write(_ intents: [Intent], event: PlannedEvent? = nil) -> Plan {
     let claim = VolumeClaim(event?.regarding).map {
       [Guard.unchanged($0.object), .unchangedOrAbsent($0.namespaceKey, in: view)]

@@ -1,21 +1,21 @@
 import Objects
 
-/// Names one local volume on one node.
+/// Identifies one local volume on one node.
 struct LocalVolumeID: Equatable {
   let node: String
   let name: String
 
-  /// A volume's name is this and the uid of the claim that it was made for.
+  /// A volume's name is this prefix plus the uid of the claim that it was created for.
   private static let prefix = "pvc-"
 
-  /// Returns nil for names that would lead to somebody else's keys.
+  /// Returns nil for names that would produce the key of another node or volume.
   init?(node: String, name: String) {
     self.node = node
     self.name = name
     guard StoreKey(desiredKey.bytes) == desiredKey else { return nil }
   }
 
-  /// Returns the volume that a claim, a PersistentVolume, an order or a report is about.
+  /// Identifies the volume of a claim, a PersistentVolume, a desired volume entry or a report.
   init?(of object: StoredObject) {
     let annotations = object.meta.annotations
     if case .desiredVolume(let node, let name) = object.key {

@@ -3,7 +3,7 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Decides the next write for a local volume that has its PersistentVolume.
+/// Plans the next write for a local volume that has a PersistentVolume.
 struct LocalVolumeSync {
   let volume: PersistentVolume
   let location: LocalVolumeID
@@ -12,18 +12,18 @@ struct LocalVolumeSync {
   let now: WallTime
 
   var plan: Plan {
-    // Another's finalizer may hold the object long after all is done here.
+    // Another finalizer may retain the object long after this provisioner is done.
     if volume.meta.isBeingDeleted, !hasFinalizer { return .nothing }
     if operation.desired?.deletesData == true { return awaitDeletion() }
     let claim = volume.claim(in: view)
     if let claim, claim.volumeName == volume.name {
       return recordOwner(of: claim) ?? retain(for: claim)
     }
-    // A claim that has been bound to the volume keeps it, whatever has become of the `claimRef`.
+    // A claim that was bound to the volume retains it, regardless of the `claimRef`.
     let referencingClaims = view.members(of: .claims(referencing: volume.name)).compactMap(
       VolumeClaim.init)
     if referencingClaims.contains(where: \.wasBound) { return retain(for: nil) }
-    // The claim itself is asked, because anybody may write a phase.
+    // The claim is checked directly, because the phase can be written by any client.
     let hasLostClaim = !volume.claimUID.isEmpty && claim?.volumeName.isEmpty != true
     if volume.reclaimPolicy == "Delete", !volume.claimUID.isEmpty,
       volume.meta.isBeingDeleted || hasLostClaim && volume.phase == "Released"
@@ -44,7 +44,8 @@ struct LocalVolumeSync {
     .removingFinalizer(volume.object, named: LocalProvisioner.finalizer)
   }
 
-  /// Nobody waits for a node that was deleted. Its order stays, in case it comes back.
+  /// Waits for the node to delete the data, unless the Node was deleted. The entry remains in case
+  /// that node returns.
   private func awaitDeletion() -> Plan {
     let node = location.nodeKey
     guard hasFinalizer else { return .nothing }
@@ -91,7 +92,7 @@ struct LocalVolumeSync {
     }
   }
 
-  // MARK: - Growth
+  // MARK: - Expansion
 
   private func completeExpansion(_ claim: VolumeClaim, to capacity: Quantity) -> Plan {
     var updated = CoreV1.PersistentVolume(volume.object)

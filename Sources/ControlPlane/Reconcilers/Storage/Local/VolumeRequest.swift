@@ -6,20 +6,20 @@ import ReconcilerKit
 struct VolumeRequest {
   let claim: VolumeClaim
   let storage: StorageClass
-  /// Whether the volume is to be a plain directory.
+  /// Whether the volume should be a plain directory, without a size limit.
   var isUnlimited = false
   /// The `VolumeRecovery.owner` of the claim's namespace.
   var owner: String?
 
-  /// The annotation of a PersistentVolume that says why it is a plain directory.
+  /// The annotation of a PersistentVolume with the reason why it is a plain directory.
   static let unlimitedAnnotation = "keelson.dev/size-not-enforced"
-  /// A smaller file system would be mostly its journal.
+  /// A smaller file system would consist mostly of its journal.
   private static let capacityMin = Quantity(16 << 20, format: .binarySI)
   private static let hostLabel = "kubernetes.io/hostname"
 
   var capacity: Quantity { max(claim.request, Self.capacityMin) }
 
-  /// The order that creates the volume, either empty or from a deleted one.
+  /// The desired state that creates the volume, either empty or from a deleted one.
   var desiredState: DesiredVolumeState {
     guard let source = claim.meta.annotations[VolumeRecovery.annotation] else {
       return .create(bytes: isUnlimited ? DesiredVolumeState.unlimitedBytes : capacity.value)
@@ -50,7 +50,8 @@ struct VolumeRequest {
     return storage.fields.mountOptions.isEmpty ? nil : "StorageClass mountOptions are not supported"
   }
 
-  /// Returns whether a provisioner has been asked for the claim's volume, and may yet make it.
+  /// Returns whether the claim's volume has been requested from a provisioner, which may still
+  /// create it.
   static func isInProgress(for claim: VolumeClaim, in view: ClusterView) -> Bool {
     guard claim.selectedNode != nil, let storage = claim.storageClass(in: view) else {
       return false
@@ -65,7 +66,7 @@ struct VolumeRequest {
       "failed to provision volume with StorageClass \"\(storage.object.meta.name)\": \(cause)")
   }
 
-  /// Returns the PersistentVolume for what a node has made at `path`.
+  /// Returns the PersistentVolume for the volume that a node has created at `path`.
   func volume(
     named name: String, at path: String, on node: ObjectMeta, unlimitedBecause reason: String?
   ) -> JSONObject {
@@ -90,7 +91,8 @@ struct VolumeRequest {
     return volume.json
   }
 
-  /// Tools expect the host's label, but only one that repeats the node's name is sure to be unique.
+  /// Returns the node selector term. Tools expect the hostname label, but it is only known to be
+  /// unique if it equals the node's name.
   private static func term(selecting node: ObjectMeta) -> CoreV1.NodeSelectorTerm {
     func requirement(_ key: String) -> [CoreV1.NodeSelectorRequirement] {
       [.init { ($0.key, $0.operator, $0.values) = (key, "In", [node.name]) }]

@@ -1,12 +1,12 @@
 import Base
 import Objects
 
-/// Gives the numbers and names behind one node's refusals.
+/// Describes one node's filter failures with concrete numbers and names.
 struct FilterFailureDetails {
   let filters: NodeFilters
   let node: NodeState
 
-  /// Completes "the node has", with the label or the volume where one is to blame.
+  /// Completes the sentence "the node has", with the label or volume if one is the cause.
   func blocker(_ failure: FilterFailure) -> String {
     let unmet = filters.requirements.nodeSelector.first { node.meta.labels[$0.name] != $0.value }
     if failure == .affinity, let unmet { return "no label \(unmet.name)=\(unmet.value)" }
@@ -89,7 +89,7 @@ struct FilterFailureDetails {
 }
 
 extension FilterFailure {
-  /// Completes "the node has".
+  /// Completes the sentence "the node has".
   fileprivate var blocker: String {
     switch self {
     case .unschedulable: "been cordoned"
@@ -121,7 +121,7 @@ extension NodeState {
   }
 }
 
-/// Writes an amount as a manifest would. Many bytes are rounded down to mebibytes.
+/// Formats an amount as in a manifest. Large byte counts are rounded down to mebibytes.
 func quantityText(_ amount: Int64, of resource: String) -> String {
   if resource == "cpu" { return Quantity(milli: amount).description }
   let isBytes =

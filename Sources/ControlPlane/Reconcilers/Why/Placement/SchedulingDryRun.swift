@@ -2,20 +2,20 @@ import Base
 import Objects
 import ReconcilerKit
 
-/// One pod, put through the filters and scores of every node as the scheduler would do it now.
+/// Runs the scheduler's filters and scores for one pod on every node, without scheduling it.
 struct SchedulingDryRun {
   let pod: StoredObject
   let signature: PodSignature
   let snapshot: SchedulerSnapshot
   let filters: NodeFilters
-  /// The nodes that the pod may use at all, in the order of their names.
+  /// The nodes that the pod may use, sorted by name.
   let nodes: [NodeState]
-  /// How many pods of the pod's group must be placed at once, and for how many of the others the
-  /// snapshot holds room.
+  /// How many pods of the pod's group must be scheduled together, and how many of the others fit in
+  /// the snapshot.
   let group: (name: String, needed: Int64, held: Int64)?
   let profile: SchedulerProfile
 
-  /// A pod that has a node is tried as if it had none.
+  /// A pod that is already bound is evaluated as if it were not.
   init(_ pod: StoredObject, in view: ClusterView, by profile: SchedulerProfile) {
     let signature = PodSignature(pod)
     var snapshot = SchedulerSnapshot(view)
@@ -36,7 +36,7 @@ struct SchedulingDryRun {
     nodes = pinned.map { [$0] } ?? snapshot.nodes.sorted { $0.name < $1.name }
   }
 
-  /// Places the other pods that must start with this one, as far as they fit.
+  /// Assumes the other pods that must start with this one, as far as they fit.
   private static func assumeGroup(
     of pod: StoredObject, in snapshot: inout SchedulerSnapshot, _ view: ClusterView
   ) -> (name: String, needed: Int64, held: Int64)? {
@@ -57,7 +57,8 @@ struct SchedulingDryRun {
     return (group.name.text, needed, held)
   }
 
-  /// Claims that stand in the way of every node are explained before any node is tried.
+  /// Returns the volume filter. Claims that block every node are explained before any node is
+  /// evaluated.
   private static func volumes(of pod: StoredObject, in view: ClusterView) -> VolumeFilter? {
     var tracker = VolumeBindingTracker(view)
     return try? tracker.filter(for: pod)
@@ -70,7 +71,7 @@ struct SchedulingDryRun {
     "it does not fit on " + (nodes.count == 1 ? "any node" : "any of the \(nodes.count) nodes")
   }
 
-  /// Counts the nodes by the first filter that refuses, the largest count first.
+  /// Summarizes the nodes by the first filter that rejects them, the largest count first.
   var blockerSummary: String {
     var names: [String: [String]] = [:]
     for node in nodes {
@@ -87,7 +88,7 @@ struct SchedulingDryRun {
       })
   }
 
-  /// Has a row for every refusal of every node, and not only for the first.
+  /// A table with a row for every failed filter of every node.
   var verdicts: [[String]] {
     let rows = nodes.flatMap { node in
       filters.allFailures(by: node).map {
@@ -97,7 +98,7 @@ struct SchedulingDryRun {
     return [["NODE", "FILTER", "VERDICT"]] + rows
   }
 
-  /// Has a row for every node that takes the pod, the best one first, in Kubernetes' points.
+  /// A table with a row for every feasible node, best first, in Kubernetes' score points.
   var scores: [[String]] {
     let indexes = nodes.filter(filters.isFeasible).compactMap { snapshot.nodeIndexes[$0.name] }
     guard !indexes.isEmpty else { return [] }
@@ -118,7 +119,7 @@ struct SchedulingDryRun {
   }
 
   enum PreemptionOutlook {
-    /// The pod outranks nobody.
+    /// No pod has a lower priority.
     case none
     case possible(node: String)
     case blocked(SchedulingVerdict.PreemptionFailure)

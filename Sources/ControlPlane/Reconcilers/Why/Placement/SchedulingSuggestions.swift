@@ -3,14 +3,15 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Finds single changes after which a pod would fit. Each is tried against all filters, so none is
-/// named that would only reveal the next obstacle.
+/// Finds single changes that would make a pod fit. Each is tested against all filters, so that none
+/// would merely reveal the next failure.
 struct SchedulingSuggestions {
   private let dryRun: SchedulingDryRun
   private let view: ClusterView
   private let now: WallTime
 
-  /// A trial with a changed node costs a look at all nodes, so only so many are made of one kind.
+  /// Testing a changed node examines all nodes, so the number of tests per kind of change is
+  /// limited.
   private static let nodeTrialsMax = 20
   private static let cordon = "node.kubernetes.io/unschedulable"
 
@@ -18,15 +19,15 @@ struct SchedulingSuggestions {
     (self.dryRun, self.view, self.now) = (dryRun, view, now)
   }
 
-  /// The smallest change of each kind. Each completes "it would fit".
+  /// The smallest change of each kind. Each completes the sentence "it would fit".
   var all: [String] {
     [rollout, replicas ?? deletion, request, spreading, label, taint, uncordoning].compactMap(
       \.self)
   }
 
-  // MARK: - The pod changes
+  // MARK: - Changes to the pod
 
-  /// By default a node counts as an empty domain although its taint keeps the pod off it.
+  /// By default, a node counts as an empty domain even if its taint excludes the pod.
   private var spreading: String? {
     var changed = CoreV1.Pod(dryRun.pod)
     var constraints = changed.spec.topologySpreadConstraints
@@ -44,7 +45,7 @@ struct SchedulingSuggestions {
     for node in dryRun.nodes {
       let failures = dryRun.filters.allFailures(by: node)
       guard failures.count == 1, case .insufficient(let resource) = failures[0] else { continue }
-      // The user can change only what the containers ask for.
+      // The user can change only the containers' requests, not the overhead.
       let overhead = ResourceAmounts(CoreV1.Pod(dryRun.pod).spec.overhead).amount(ofAny: resource)
       let free = node.free(resource) - overhead
       let share = Score.share(
@@ -54,9 +55,10 @@ struct SchedulingSuggestions {
     return best.map { "with a request of \(quantityText($0.free, of: $0.resource)) \($0.resource)" }
   }
 
-  // MARK: - Other pods go
+  // MARK: - Removing other pods
 
-  /// A rolling update that may stop no old pod first waits for room that only those can make.
+  /// A rolling update that may not stop an old pod first can wait forever for the capacity that the
+  /// old pods use.
   private var rollout: String? {
     guard let set = dryRun.pod.meta.controller.flatMap({ view.object(uid: $0.uid) }),
       let owner = set.meta.controller.flatMap({ view.object(uid: $0.uid) }),
@@ -88,7 +90,7 @@ struct SchedulingSuggestions {
     }
   }
 
-  /// A pod without a controller is a workload of one.
+  /// Suggests deleting a pod that has no controller.
   private var deletion: String? {
     let bare = dryRun.nodes.lazy.flatMap(\.assignedPods).map(\.pod)
     return bare.first {
@@ -112,7 +114,8 @@ struct SchedulingSuggestions {
     return DeletionOrder(pods, related: podsPerNode, now: now).first(pods.count)
   }
 
-  /// Returns how many of these pods must go, in this order; nil if all are not enough.
+  /// Returns how many of these pods must be removed, in this order, or nil if removing all is not
+  /// enough.
   private func removalsNeeded(of pods: [StoredObject]) -> Int? {
     var (filters, changed) = (dryRun.filters, [String: NodeState]())
     for (count, pod) in zip(1..., pods) {
@@ -128,7 +131,7 @@ struct SchedulingSuggestions {
     return nil
   }
 
-  // MARK: - A node changes
+  // MARK: - Changes to a node
 
   private var label: String? {
     let desired = requiredLabels
@@ -141,8 +144,8 @@ struct SchedulingSuggestions {
     return nil
   }
 
-  /// The labels that the pod's selector, its required affinity and its volumes name, but for those
-  /// that state facts of the host.
+  /// The labels that the pod's selector, required affinity and volumes need, except those that
+  /// describe the host itself.
   private var requiredLabels: [(name: String, value: String)] {
     let affinity = CoreV1.Pod(dryRun.pod).spec.affinity?.nodeAffinity
     let selectors =
@@ -184,7 +187,8 @@ struct SchedulingSuggestions {
     return Array(found.prefix(Self.nodeTrialsMax))
   }
 
-  /// Labels and taints also decide which nodes count for spreading, so all is counted again.
+  /// Tests a changed node. Labels and taints also affect topology spreading, so the counts are
+  /// rebuilt.
   private func fits(on node: NodeState, _ change: (inout CoreV1.Node) -> Void) -> Bool {
     var fields = CoreV1.Node(node.object)
     change(&fields)
@@ -192,7 +196,7 @@ struct SchedulingSuggestions {
       key: node.object.key, json: fields.json, createRevision: 0, modRevision: 0)
     var (snapshot, filters) = (dryRun.snapshot, dryRun.filters)
     snapshot.update(old: node.object, new: changed, in: view)
-    // The view does not know the pods for which room is only held.
+    // The view does not contain assumed pods.
     for assigned in node.assignedPods where assigned.node.isEmpty {
       guard let nodeIndex = snapshot.nodeIndexes[node.name] else { break }
       snapshot.remove(assigned.pod.key, at: nodeIndex)
