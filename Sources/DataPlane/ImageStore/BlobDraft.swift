@@ -3,14 +3,14 @@ import Cryptography
 import ImageStoreCore
 import Linux
 
-/// A blob while it is written, with the hash of what it holds so far.
+/// A partially written blob, with the running hash of its content.
 final class BlobDraft {
   private(set) var sizeBytes: Int64 = 0
   private let path: String
   private let file: FileDescriptor
   private var hash = Digest(.sha256)
 
-  /// Waits while somebody else has a draft at this path.
+  /// Opens and locks the file. Blocks while another writer has a draft at this path.
   init(_ path: String) throws(Errno) {
     let file = try Files.open(path, [.read, .write, .create])
     try file.lock()
@@ -18,7 +18,7 @@ final class BlobDraft {
     self.file = file
   }
 
-  /// Goes on behind what an earlier attempt has left in the file.
+  /// Resumes after the content that an earlier attempt left in the file.
   func resume() throws { try file.forEachChunk(addToHash) }
 
   func append(_ chunk: Bytes) throws(Errno) {
@@ -31,7 +31,7 @@ final class BlobDraft {
     (sizeBytes, hash) = (0, Digest(.sha256))
   }
 
-  /// Ends the writing. The draft is then either published or emptied.
+  /// Finishes writing. The draft must then be published or reset.
   func finish() -> Descriptor {
     Descriptor(digest: ContentDigest(sha256: hash.finish()), sizeBytes: sizeBytes)
   }

@@ -3,12 +3,13 @@ import Cryptography
 import ImageStoreCore
 import Linux
 
-// Files are read, unpacked and hashed part by part, so that memory does not grow with a layer.
+// Files are read, unpacked and hashed in chunks, so that memory use does not grow with a layer's
+// size.
 
 extension FileDescriptor {
   static let chunkBytes = 64 << 10
 
-  /// Hands over all bytes from here to the end.
+  /// Passes all bytes from the current offset to the end to `body`, in chunks.
   func forEachChunk(_ body: (Bytes) throws -> Void) throws {
     while case let chunk = try read(Self.chunkBytes), !chunk.isEmpty { try body(chunk) }
   }

@@ -2,13 +2,14 @@ import Base
 import ImageStoreCore
 import Linux
 
-/// A program of this host whose output is wanted.
+/// A program on this host that is run for its output.
 struct HostProgram {
   let path: String
 
   static let defaultSearchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-  /// Finds it by name or path. `package` is the Debian package to suggest where it is missing.
+  /// Finds the program by name or path. `package` is the Debian package to suggest if it is
+  /// missing.
   init(_ name: String, package: String? = nil) throws(ImageError) {
     let directories = (Machine.environmentValue("PATH") ?? "") + ":" + Self.defaultSearchPath
     guard let found = Process.find(name, path: directories) else {
@@ -24,7 +25,7 @@ struct HostProgram {
   ) throws -> String? {
     let results = try Pipe()
     let errors = try Pipe()
-    // Nobody reads the errors until the end, and they must not hold the program up.
+    // The error output is only read at the end, and must not block the program.
     try errors.writer.setNonblocking()
     var specification = ProcessSpecification(path, arguments)
     specification.descriptors = [input, results.writer.rawValue, errors.writer.rawValue]
@@ -43,7 +44,7 @@ struct HostProgram {
     return "\(path) exited with code \(code): " + messageParts.joined(separator: " ")
   }
 
-  /// The lines that it prints; none where it fails.
+  /// Returns the lines that the program prints, or none if it fails.
   func lines(_ arguments: String...) throws -> [Substring] {
     var output = ByteBuffer()
     let failure = try run(arguments) { output.write($0) }

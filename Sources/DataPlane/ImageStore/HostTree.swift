@@ -2,7 +2,7 @@ import Base
 import ImageStoreCore
 import Linux
 
-/// The files of an image that is built from the host, by their paths within the image.
+/// The file tree of an image that is built from host files, keyed by path within the image.
 struct HostTree {
   private var nodes: [TarPath: Node] = [:]
 
@@ -14,12 +14,12 @@ struct HostTree {
   }
 
   static let busybox = "busybox"
-  /// These are links into `usr`, as on the host, so that either spelling of a path works.
+  /// These directories are links into `usr`, as on the host, so both forms of a path work.
   private static let mergedUsrDirectories = ["bin", "sbin", "lib", "lib64"]
   private static let caBundlePath = "/etc/ssl/certs/ca-certificates.crt"
   private static let accounts = [("root", 0), ("www-data", 33), ("nobody", 65534)]
 
-  /// Begins with what programs take for granted.
+  /// Creates a tree with the standard directories and files that programs expect.
   init() {
     for name in Self.mergedUsrDirectories {
       insert(.directory(mode: 0o755), at: "usr/" + name)
@@ -30,7 +30,7 @@ struct HostTree {
     }
     insert(.directory(mode: 0o1777), at: "tmp")
     insert(.link(to: "../run"), at: "var/run")
-    // One folder for all programs lets each be found by the path that it has on the host.
+    // All programs share one directory, so each is also found at its host path.
     insert(.link(to: "bin"), at: "usr/sbin")
     let users = Self.accounts.map { "\($0):x:\($1):\($1)::\($1 == 0 ? "/root" : "/"):/bin/sh\n" }
     insert(.text(users.joined()), at: "etc/passwd")

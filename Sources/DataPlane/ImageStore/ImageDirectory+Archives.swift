@@ -3,8 +3,9 @@ public import ImageStoreCore
 import Linux
 
 extension ImageDirectory {
-  /// Adds the images of an OCI archive or of one that `docker save` wrote, packed or not. A `file`
-  /// of nil is standard input. A `name` replaces those that the archive has for its one image.
+  /// Imports the images of an OCI or `docker save` archive, which may be compressed. If `file` is
+  /// nil, reads standard input. `name` overrides the names in an archive that contains a single
+  /// image.
   public func load(
     _ file: String?, as name: ImageReference?, observer: @escaping LayerProgress.Observer
   ) throws(ImageError) -> [StoredImage] {
@@ -26,7 +27,7 @@ extension ImageDirectory {
     }
   }
 
-  /// A pipe is copied to a file, since its first bytes must be read twice.
+  /// Returns the path of a seekable file. A pipe is copied, because its first bytes are read twice.
   private static func seekablePath(_ file: String?, in workspace: Workspace) throws -> String {
     let kind = try file.map { try Files.status($0).kind }
     if let file, kind == .file { return file }
@@ -46,7 +47,7 @@ extension ImageDirectory {
     return path
   }
 
-  /// Writes images as one tar, which is an OCI archive and also what `docker load` expects.
+  /// Writes images as one tar file that is both an OCI archive and valid input for `docker load`.
   public func save(
     _ names: [ImageReference], to write: @escaping (Bytes) throws(ImageError) -> Void
   ) throws(ImageError) {
@@ -84,7 +85,7 @@ extension ImageDirectory {
       ? workspace.store(text)
       : workspace.storeManifest(configuration: manifest.configuration, layers: manifest.layers)
     guard case .digest = name.version else { return (name, saved, manifest) }
-    // The archive holds one platform, so the digest of an index is not that of its content.
+    // The archive contains one platform, so it is named by the manifest's digest, not the index's.
     return (try ImageReference("\(name.repository)@\(saved.digest)"), saved, manifest)
   }
 }

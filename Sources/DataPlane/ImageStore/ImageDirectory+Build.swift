@@ -3,8 +3,9 @@ public import ImageStoreCore
 import Linux
 
 extension ImageDirectory {
-  /// Makes an image of programs of this host, given by name or path, and of their libraries. Its
-  /// command is the first program, or `sh` where that is busybox. Equal files give an equal image.
+  /// Builds an image from host programs, given by name or path, and their libraries. The image's
+  /// command is the first program, or `sh` if that is busybox. Identical files produce an identical
+  /// image.
   @discardableResult
   public func build(
     _ name: ImageReference, fromHost programs: [String]

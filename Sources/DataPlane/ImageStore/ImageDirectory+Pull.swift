@@ -36,7 +36,7 @@ extension ImageDirectory {
       .manifest(name.version), into: draft, bytesMax: Int64(Descriptor.documentBytesMax))
     let topLevel = try workspace.store(draft)
     try BlobAccess(to: topLevel.digest, in: self, on: registry.route).recordDownload()
-    // This comes first since a manifest of schema 1 never has the digest that is stated for it.
+    // Parse first, because a schema 1 manifest never matches the digest that the registry reports.
     _ = try ImageManifest.read(readDocument(topLevel.digest), for: .host)
     if let reportedDigest, reportedDigest != topLevel.digest {
       throw ImageError.wrongDigest(expected: reportedDigest, actual: topLevel.digest)
@@ -55,7 +55,7 @@ extension ImageDirectory {
       image.allowsAccess(fingerprints: registry.usedSecret.map { [$0.fingerprint] } ?? [])
     else { return nil }
     try workspace.claim(image.contents)
-    // A full pull restores files that are missing, and an image that was removed meanwhile.
+    // A full pull restores missing files, or an image that was removed in the meantime.
     let files = ([image.manifest, image.id] + image.layers).map(blob) + image.diffIDs.map(layer)
     guard files.allSatisfy(Files.exists), try catalog().image(named: name) == image else {
       return nil
@@ -66,8 +66,8 @@ extension ImageDirectory {
 }
 
 extension RegistrySettings {
-  /// Reads a `registries.yaml`, which need not exist, and the proxy variables of this process.
-  /// `cluster` has the CA and the client certificate for the cluster's registry.
+  /// Reads the optional `registries.yaml` and the proxy variables of this process. `cluster`
+  /// provides the CA and the client certificate for the cluster's registry.
   public static func read(_ path: String, cluster: TLSSettings?) throws(ImageError)
     -> RegistrySettings
   {

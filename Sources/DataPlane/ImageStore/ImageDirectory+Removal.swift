@@ -3,11 +3,12 @@ public import ImageStoreCore
 import Linux
 
 extension ImageDirectory {
-  /// The downloads of a pull that failed wait this long for the next attempt.
+  /// How long the downloads of a failed pull are kept for the next attempt.
   private static let leftoverAgeMax = Duration.seconds(3600)
 
-  /// Removes a tag or an image, see `ImageCatalog.remove`, and the layers that no other needs.
-  /// A refusal names the image's user as `describe` does, which is given that user's folder.
+  /// Removes a tag or an image (see `ImageCatalog.remove`), and the layers that no other image
+  /// needs. If the image is in use, `describe` converts the holder's directory to a name for the
+  /// error message.
   public func remove(_ name: String, describe: (String) -> String) throws(ImageError) {
     guard try !catalog().images.isEmpty else { throw .unknownImage(name) }
     try trying(to: "remove \(name)") {
@@ -16,7 +17,7 @@ extension ImageDirectory {
     }
   }
 
-  /// Removes the files that interrupted pulls and builds have left.
+  /// Removes the temporary files of interrupted pulls and builds.
   public func removeLeftovers() throws(ImageError) {
     guard Files.exists(work) else { return }
     try trying(to: "remove temporary files") { try removeUnreferencedFiles() }
@@ -45,8 +46,8 @@ extension ImageDirectory {
     }
   }
 
-  /// Removes all that neither the catalog nor a living workspace needs, unless it is younger than
-  /// `minimumAge`.
+  /// Removes all files that neither the catalog nor an active workspace needs, except those newer
+  /// than `minimumAge`.
   func removeUnreferencedFiles(olderThan minimumAge: Duration? = nil) throws {
     let abandoned = try locked {
       var (needed, abandoned) = try readWorkspaces()
@@ -68,8 +69,8 @@ extension ImageDirectory {
       }
       return abandoned
     }
-    // A layer must have lost its name for good before it loses its files. Removing them takes
-    // long, and so it is done without the lock.
+    // The rename of a layer must be durable before its files are deleted. Deletion is slow, so it
+    // runs without the lock.
     for parent in [layers, metadata] where !abandoned.isEmpty && Files.exists(parent) {
       try Files.syncDirectory(parent)
     }
@@ -86,15 +87,15 @@ extension ImageDirectory {
           found.claims.formUnion(claims.split(byte: "\n").map(String.init))
         }
       } catch {
-        // It has claimed nothing yet, or it is being removed.
+        // The workspace has no claims yet, or is being removed.
         guard error == .notFound else { throw error }
       }
     }
     return found
   }
 
-  /// Names one holder for each image in use, and drops the holds of those that are gone. The
-  /// caller has the lock.
+  /// Returns one holder for each image in use, and removes the holds of holders that no longer
+  /// exist. The caller must hold the lock.
   private func holders() throws -> [ContentDigest: String] {
     var holders: [ContentDigest: String] = [:]
     for name in try Files.list(holds) {

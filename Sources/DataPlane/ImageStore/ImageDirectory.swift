@@ -2,23 +2,24 @@ import Base
 public import ImageStoreCore
 import Linux
 
-/// The images of a host, shared by any number of processes and threads. Every call blocks.
+/// The on-disk image store of a host, shared by any number of processes and threads. All calls
+/// block.
 ///
-///     catalog.json       the images that are whole; it is replaced last, when all else is durable
-///     blobs/<digest>     manifests, configurations and packed layers, all verified
-///     layers/<diff id>/  unpacked layers, as overlayfs takes them
+///     catalog.json       the complete images; replaced last, after everything else is durable
+///     blobs/<digest>     manifests, configurations and compressed layers, all verified
+///     layers/<diff id>/  unpacked layers, in the format of overlayfs
 ///     directories/<diff id>  the `LayerDirectories` of an unpacked layer
 ///     metadata/<id>/     the metadata layer of an image that needs one; see `MetadataLayerPlan`
 ///     partial/<digest>   downloads that can be resumed, and the records of `BlobAccess`
-///     holds/<id>-<hash>  a link to the folder of a pod that uses the image
+///     holds/<id>-<hash>  a link to the directory of a pod that uses the image
 ///     work/<random>/     see `Workspace`
-///     lock               is held briefly, to change the catalog, the holds or the claims
+///     lock               held briefly to change the catalog, the holds or the claims
 ///
-/// Blobs and layers come and go by a rename, so that a crash leaves none half.
+/// Blobs and layers are added and removed by renaming, so a crash never leaves a partial one.
 public struct ImageDirectory: Sendable {
   public let path: String
 
-  /// `path` is absolute. Nothing is made there until an image comes.
+  /// `path` must be absolute. The directory is created when the first image is added.
   public init(_ path: String) {
     self.path = path
   }
@@ -32,7 +33,7 @@ public struct ImageDirectory: Sendable {
   var holds: String { path + "/holds" }
   var work: String { path + "/work" }
 
-  /// Returns the file of a manifest, a configuration or a packed layer.
+  /// Returns the path of a manifest, a configuration or a compressed layer.
   public func blob(_ digest: ContentDigest) -> String { blobs + "/" + digest.hex }
   func layer(_ diffID: ContentDigest) -> String { layers + "/" + diffID.hex }
   func directoriesFile(_ diffID: ContentDigest) -> String { directories + "/" + diffID.hex }
@@ -54,7 +55,7 @@ public struct ImageDirectory: Sendable {
     }
   }
 
-  /// Keeps the image that `choose` picks from removal, as long as the path `holder` exists.
+  /// Protects the image that `choose` returns from removal while the path `holder` exists.
   func hold(
     for holder: String, _ choose: (ImageCatalog) -> StoredImage?
   ) throws(ImageError) -> LocalImage? {
@@ -77,7 +78,7 @@ public struct ImageDirectory: Sendable {
     }
   }
 
-  /// The time of an image's configuration file is that of its last use.
+  /// Records the last use of an image as the modification time of its configuration file.
   func markUsed(_ id: ContentDigest) throws(Errno) {
     try Files.setTimes(blob(id), seconds: Machine.wallTime().milliseconds / 1000)
   }
@@ -88,7 +89,7 @@ public struct ImageDirectory: Sendable {
     return try file.read(min(Int(file.status().size), Descriptor.documentBytesMax), at: 0)
   }
 
-  /// Only the owner may enter, since layers hold devices and programs that change the user.
+  /// Creates the directories. They are private, because layers contain devices and setuid programs.
   func createDirectories() throws(Errno) {
     for directory in [path, blobs, layers, directories, metadata, partial, holds, work] {
       try Files.makeDirectories(directory)
@@ -114,8 +115,9 @@ public struct ImageDirectory: Sendable {
     }
   }
 
-  /// Removing an image must work on a full disk. So the next catalog goes into a spare file that
-  /// has its room already, and the room of the old catalog goes to a new spare file.
+  /// Replaces the catalog file. Removing an image must work on a full disk, so the new catalog is
+  /// written to a preallocated spare file, and a new spare file reuses the space of the old
+  /// catalog.
   private func write(_ catalog: Bytes) throws(Errno) {
     let spare = catalogFile + ".spare"
     try Files.syncDirectory(blobs)
@@ -133,7 +135,7 @@ public struct ImageDirectory: Sendable {
     }
   }
 
-  /// The border of this target: below it the system's errors fly as they are.
+  /// Runs `body` and converts system errors to `ImageError`. Called at the module's entry points.
   func trying<Value>(to action: String, _ body: () throws -> Value) throws(ImageError) -> Value {
     do {
       return try body()

@@ -2,11 +2,11 @@ import Base
 import ImageStoreCore
 import Linux
 
-/// The one way by which an image enters the folder, whether it is pulled, loaded or built:
-/// index, manifest, configuration, layers, catalog. Only what is missing is fetched and unpacked.
+/// Adds a pulled, loaded or built image to the image directory, in this order: index, manifest,
+/// configuration, layers, catalog entry. Only missing parts are fetched and unpacked.
 struct ImageInstaller: Sendable {
   let workspace: Workspace
-  /// It is nil for an import, whose blobs are all stored beforehand.
+  /// Nil for an import, whose blobs are already stored.
   var registry: RegistrySession?
   var observer: LayerProgress.Observer = { _ in }
 
@@ -88,7 +88,7 @@ struct ImageInstaller: Sendable {
     let access = BlobAccess(to: blob.digest, in: directory, on: registry.route)
     if try access.isReusable() { return }
     let draft = try BlobDraft(access.draftPath)
-    // Another pull may have fetched it while this one waited for the draft.
+    // Another pull may have fetched the blob while this one waited for the temporary file.
     if try access.isReusable() { return }
     try draft.resume()
     while true {
@@ -102,7 +102,7 @@ struct ImageInstaller: Sendable {
         return try draft.publish(as: target)
       }
       try draft.reset()
-      // Bytes that another endpoint or a power failure has left are not this endpoint's fault.
+      // Start again: the bad data may come from another endpoint or from a power failure.
       if resumedBytes > 0 { continue }
       throw actual.sizeBytes == blob.sizeBytes
         ? ImageError.wrongDigest(expected: blob.digest, actual: actual.digest)

@@ -4,8 +4,8 @@ public import EventLoop
 public import ImageStoreCore
 public import Linux
 
-/// Provides a node's images. It is used on the loop's thread and works on threads of its own;
-/// callbacks run on the loop, never within the call.
+/// Provides a node's images. Call it on the event loop's thread; the work runs on worker threads.
+/// Callbacks run asynchronously on the loop.
 public final class ImageService {
   private let directory: ImageDirectory
   private let registriesFile: String
@@ -13,12 +13,12 @@ public final class ImageService {
   private let network: String?
   private let loop: EventLoop
   private let logger: Logger
-  /// An image that is here never waits behind a pull.
+  /// A separate pool, so that the lookup of a local image never waits for a pull.
   private let lookupPool: WorkerPool
   private let pullPool: WorkerPool
-  /// It has one thread, so a collection is over only when all earlier ones are.
+  /// Has one thread, so a garbage collection finishes only after all earlier ones.
   private let garbageCollectionPool: WorkerPool
-  /// Requests that differ at most in the spelling of the name, or in policy, share one pull.
+  /// The pulls in progress. Requests with the same normalized name and secrets share one pull.
   private var pulls: [Pull: [Client]] = [:]
   public var collectionPolicy = ImageCollectionPolicy()
   private var isCollecting = false
@@ -40,9 +40,9 @@ public final class ImageService {
   private static let parallelPullsMax = 8
   private static let progressInterval = Duration.seconds(1)
 
-  /// `registriesFile` is read anew for each pull. Registries are dialled from the network namespace
-  /// that is pinned at `network`, or else from the caller's. `cluster` is the node's access to the
-  /// API, which opens the cluster's own registry too.
+  /// `registriesFile` is reloaded for each pull. Registry connections use the network namespace
+  /// mounted at `network`, or the caller's if that is nil. `cluster` holds the node's API
+  /// credentials, which also give access to the cluster's registry.
   public init(
     directory: String, registriesFile: String, cluster: TLSSettings? = nil, network: String? = nil,
     loop: EventLoop, logger: Logger
@@ -58,8 +58,8 @@ public final class ImageService {
     pullPool = try WorkerPool(threads: Self.parallelPullsMax)
   }
 
-  /// Finds or pulls an image, which then stays as long as the path `holder` exists. `progress`
-  /// hears of a pull when it begins, and then once a second.
+  /// Finds or pulls an image, and retains it while the path `holder` exists. `progress` is called
+  /// when a pull starts, and then once a second.
   public func ensureImage(
     _ request: ImageRequest, holder: String, progress: @escaping (PullProgress) -> Void,
     completion: @escaping (ImageOutcome) -> Void
@@ -82,14 +82,14 @@ public final class ImageService {
     }
   }
 
-  /// Frees the disk where it is too full, see `ImageCatalog.evict`.
+  /// Frees disk space if usage is above the threshold; see `ImageCatalog.evict`.
   public func collectGarbage() {
     guard !isCollecting else { return }
     isCollecting = true
     collectGarbage(isUrgent: false) { [self] in isCollecting = false }
   }
 
-  /// Removes every image that may go, however full the disk is.
+  /// Removes all evictable images, regardless of disk usage.
   public func removeUnused(completion: @escaping () -> Void) {
     collectGarbage(isUrgent: true, completion: completion)
   }
@@ -110,7 +110,7 @@ public final class ImageService {
     }
   }
 
-  /// The images for a node's status, the largest first.
+  /// Returns the images for the node status, largest first.
   public func list() -> [(names: [String], sizeBytes: Int64)] {
     do {
       return try directory.catalog().images.sorted { $0.sizeBytes > $1.sizeBytes }
@@ -121,7 +121,8 @@ public final class ImageService {
     }
   }
 
-  /// Nobody hears of work that is under way any more. The process may end in the midst of it.
+  /// Suppresses the callbacks of all work in progress. The process may exit before that work
+  /// finishes.
   public func close() {
     isClosed = true
     pulls = [:]
@@ -148,7 +149,7 @@ public final class ImageService {
         ) { latest in layers.with { $0 = latest } }
       }
       guard let network else { return try work() }
-      // The threads that fetch the layers are born in the namespace too.
+      // The threads that fetch the layers inherit the namespace.
       return try Namespaces.within(network: network) { Result(catching: work) }.get()
     } completion: { [self] outcome in
       timer.cancel()

@@ -1,8 +1,8 @@
 import Base
 import Linux
 
-/// Runs `body` for each index on up to `threads` threads, the caller's among them, and waits for
-/// them all. After a failure nothing more is begun, and the first failure is thrown.
+/// Runs `body` for each index on up to `threads` threads, including the caller's, and waits for all
+/// of them. After a failure, no further index is started and the first error is thrown.
 func inParallel(
   _ indices: Range<Int>, threads: Int, _ body: @escaping @Sendable (Int) throws -> Void
 ) throws {
@@ -24,7 +24,7 @@ func inParallel(
       try Thread.start(name: "layer", work)
       running += 1
     } catch {
-      break  // Fewer threads do the same work.
+      break  // Continue with fewer threads.
     }
   }
   work()

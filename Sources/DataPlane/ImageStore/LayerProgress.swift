@@ -1,12 +1,12 @@
 public import ImageStoreCore
 
-/// How far one layer of an image has come. Once all its bytes are here it is being unpacked.
+/// The pull progress of one image layer. A layer is unpacked after all its bytes are received.
 public struct LayerProgress: Equatable, Sendable {
   public let blob: Descriptor
   public var receivedBytes: Int64 = 0
   public var isUnpacked = false
 
-  /// Hears of every change, on any thread but on one at a time, and must return quickly.
+  /// Called for every change, serially but on any thread. It must return quickly.
   public typealias Observer = @Sendable ([LayerProgress]) -> Void
 }
 

@@ -4,7 +4,7 @@ import Linux
 
 /// Resolves paths in an unpacked layer, with the layer as the root directory.
 ///
-/// The kernel is never asked to follow a symbolic link, so no path can lead out of the layer.
+/// The kernel never follows a symbolic link here, so no path can escape the layer.
 final class LayerTree {
   private let root: FileDescriptor
 
@@ -25,12 +25,12 @@ final class LayerTree {
     }
   }
 
-  /// Creates a missing directory. `isWhiteout` tells whether a whiteout is in its place.
+  /// Creates a missing directory. `isWhiteout` is true if a whiteout exists at that path.
   typealias Create = (RawDirectoryEntry, TarPath, _ isWhiteout: Bool) throws -> Void
 
   /// ELOOP.
   private static let symbolicLinkFound = Errno(rawValue: 40)
-  /// The limit of Linux for one path.
+  /// The maximum number of symbolic links that Linux follows in one path.
   private static let linksMax = 40
 
   init(_ path: String) throws(Errno) {

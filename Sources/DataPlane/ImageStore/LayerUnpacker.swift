@@ -116,7 +116,7 @@ final class LayerUnpacker {
       if !isMerged { try makeDirectory(destination, path: path, isOpaque: existing != nil) }
       try countDirectory(bytes: entry.attributes.reduce(0) { $0 + $1.key.count + $1.value.count })
       properties[path]?.isImplicit = false
-      // The copies do not keep the whole PAX header in memory.
+      // Copy the bytes to avoid retaining the whole PAX header.
       for (name, value) in entry.attributes {
         properties[path]?.attributes[Bytes(name.array)] = Bytes(value.array)
       }

@@ -2,11 +2,11 @@ import Base
 import ImageStoreCore
 import Linux
 
-/// An archive whose files have all become blobs. Its own names never reach the disk.
+/// An archive whose files have been stored as blobs. Its file names are never used as disk paths.
 struct LoadedArchive {
   private let workspace: Workspace
   private var files: [TarPath: Descriptor] = [:]
-  /// `docker save` writes a layer that comes twice as a link.
+  /// The links in the archive. `docker save` writes a duplicate layer as a link.
   private var links: [TarPath: TarPath] = [:]
 
   init(_ path: String, into workspace: Workspace) throws {

@@ -4,13 +4,13 @@ public import HTTP
 import ImageStoreCore
 public import Transport
 
-/// The connections to a registry or an object storage service, direct or through a proxy. Several
-/// threads may send requests at once, and each request reuses an idle connection if there is one.
+/// The connections to a registry or an object storage service, direct or through a proxy. Requests
+/// may be sent concurrently, and reuse an idle connection if there is one.
 public final class RegistryConnections: Sendable {
   private let timeout: Duration
   private let trust: Trust
   private let idle = Guarded<[(origin: String, connection: BlockingHTTPConnection)]>([])
-  /// Loading the system's CA certificates takes longer than fetching a small layer.
+  /// Cached, because loading the system's CA certificates takes longer than fetching a small layer.
   private let contexts = Guarded<[RegistrySettings.TLS?: TLSContext]>([:])
 
   /// The source of the TLS settings.
@@ -26,7 +26,7 @@ public final class RegistryConnections: Sendable {
     public let connection: BlockingHTTPConnection
   }
 
-  /// Redirects can name any number of hosts.
+  /// Limits the pool, because redirects can point to any number of hosts.
   private static let idleCountMax = 16
 
   init(to endpoint: RegistryEndpoint, settings: RegistrySettings) {

@@ -6,8 +6,8 @@ import ImageStoreCore
 import Linux
 import Transport
 
-/// Performs the fetches of one pull on one route. Fetches may run on several threads at once, and
-/// share the access token and the connections.
+/// Performs the fetches of one pull on one route. Fetches may run concurrently, and share the
+/// access token and the connections.
 final class RegistrySession: Sendable {
   let route: PullPlan.Route
   private let settings: RegistrySettings
@@ -47,7 +47,7 @@ final class RegistrySession: Sendable {
     }
   }
 
-  /// Returns the digest of a manifest from a HEAD request, or nil if that takes a GET request.
+  /// Returns the digest of a manifest from a HEAD request, or nil if a GET request is needed.
   func digest(of version: ImageReference.Version) throws -> ContentDigest? {
     do {
       return try run(.manifest(version), into: nil) { _ in false }

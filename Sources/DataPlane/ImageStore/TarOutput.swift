@@ -2,7 +2,7 @@ import Base
 import ImageStoreCore
 import Linux
 
-/// Writes a tar, piece by piece, to wherever `write` puts it.
+/// Writes a tar archive incrementally through `write`.
 struct TarOutput {
   let write: (Bytes) throws -> Void
 

@@ -2,10 +2,11 @@ import Base
 import ImageStoreCore
 import Linux
 
-/// The private folder of one pull, load, build or save. Its file `claims` lists the blobs and
-/// layers that no sweep may take, although the catalog may not name them.
+/// The temporary directory of one pull, load, build or save. Its `claims` file lists the blobs and
+/// layers that must not be garbage collected, even if they are not in the catalog.
 ///
-/// The folder is locked while its owner lives; a sweep removes one that is not.
+/// The directory is locked while its owner is running. Garbage collection removes unlocked
+/// workspaces.
 final class Workspace: Sendable {
   let directory: ImageDirectory
   private let path: String
@@ -13,7 +14,8 @@ final class Workspace: Sendable {
 
   static let claimsName = "claims"
 
-  /// The caller holds the folder's lock, so that no sweep sees the workspace before it is locked.
+  /// The caller must hold the image directory's lock, so that garbage collection never sees the
+  /// workspace unlocked.
   fileprivate init(in directory: ImageDirectory) throws(Errno) {
     let path = Self.uniquePath(in: directory.work)
     try Files.makeDirectory(path)
@@ -30,7 +32,7 @@ final class Workspace: Sendable {
 
   func uniquePath() -> String { Self.uniquePath(in: path) }
 
-  /// Claim a digest before looking whether it is there.
+  /// Protects digests from garbage collection. Call it before checking whether their files exist.
   func claim(_ digests: [ContentDigest]) throws {
     try directory.locked {
       let file = try Files.open(path + "/" + Self.claimsName, [.write, .create, .append])
@@ -38,7 +40,7 @@ final class Workspace: Sendable {
     }
   }
 
-  /// Makes a blob of a draft, whichever digest it has.
+  /// Stores a temporary file as a blob, under the digest of its content.
   func store(_ draft: BlobDraft) throws -> Descriptor {
     let blob = draft.finish()
     try claim([blob.digest])
@@ -54,7 +56,7 @@ final class Workspace: Sendable {
     return try store(draft)
   }
 
-  /// Stores an OCI manifest for blobs that are here.
+  /// Stores an OCI manifest that refers to already stored blobs.
   func storeManifest(configuration: Descriptor, layers: [Descriptor]) throws -> Descriptor {
     let compressedLayers = try layers.map {
       ($0, try Files.open(directory.blob($0.digest), .read).compression())
@@ -66,7 +68,7 @@ final class Workspace: Sendable {
 }
 
 extension ImageDirectory {
-  /// Runs `body` with a workspace, which is gone afterwards.
+  /// Runs `body` with a new workspace, and removes the workspace afterwards.
   func withWorkspace<Value>(
     to action: String, _ body: (Workspace) throws -> Value
   ) throws(ImageError) -> Value {
@@ -79,7 +81,7 @@ extension ImageDirectory {
       let workspace = try locked { try Workspace(in: self) }
       let outcome = Result { try trying(to: action) { try body(workspace) } }
       try workspace.remove()
-      // The store and the pods need the room more than the next attempt needs its head start.
+      // Delete partial downloads: the store and the pods need the space more than a retry does.
       if case .failure(ImageError.diskFull) = outcome { try removeUnreferencedFiles() }
       return try outcome.get()
     }

@@ -1,11 +1,11 @@
 public import Base
 import JSON
 
-/// The images that an image folder holds whole, and the rules by which they come and go.
+/// The list of complete images in an image directory, and the rules for adding and removing them.
 public struct ImageCatalog: Equatable, Sendable {
   public private(set) var images: [StoredImage] = []
 
-  /// Secrets that rotate would otherwise pile up.
+  /// The limit for one image. Without it, rotated secrets would accumulate.
   private static let fingerprintsMax = 64
   private static let format: JSONValue = 1
 
@@ -30,13 +30,13 @@ public struct ImageCatalog: Equatable, Sendable {
     return images.first { $0.names.contains(text) }
   }
 
-  /// Whether a packed layer was found to hold this tar. A configuration's word is not enough, or
-  /// an image could take another's layer by naming its diff_id.
+  /// Whether a compressed layer is verified to unpack to `diffID`. The image configuration is not
+  /// trusted, because an image could access another image's layer by listing its diff_id.
   public func isVerified(_ layer: ContentDigest, toUnpackTo diffID: ContentDigest) -> Bool {
     images.contains { zip($0.layers, $0.diffIDs).contains { $0 == (layer, diffID) } }
   }
 
-  /// Adds an image, which takes its tags from whichever had them.
+  /// Adds an image, and removes its tags from all other images.
   public mutating func add(_ image: StoredImage) {
     for index in images.indices { images[index].tags.removeAll(where: image.tags.contains) }
     guard let index = index(of: image) else { return images.append(image) }
@@ -52,8 +52,8 @@ public struct ImageCatalog: Equatable, Sendable {
     images[index] = existing
   }
 
-  /// Removes what a user names: a tag, and with the last tag its image; or whole images, by digest
-  /// or by at least twelve digits of their id. `holders` names a user for each id in use.
+  /// Removes a tag, and its image if that was the last tag. Given a digest or at least 12 digits of
+  /// an ID, removes the matching images. `holders` maps each ID in use to one of its users.
   public mutating func remove(_ text: String, holders: [ContentDigest: String]) throws(ImageError) {
     var imagesToRemove = images.filter {
       $0.id.description == text || (text.hasPrefix($0.id.short) && $0.id.hex.hasPrefix(text))

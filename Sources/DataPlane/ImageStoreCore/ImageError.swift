@@ -1,15 +1,15 @@
-/// Why an image cannot be had, stored or removed.
+/// An error in pulling, storing or removing an image.
 public enum ImageError: Error, Equatable, Sendable {
   case invalidName(String, reason: String)
   case settings(file: String, reason: String)
-  /// A document or an archive breaks its format.
+  /// A document or an archive is malformed.
   case malformed(String, reason: String)
   case wrongPlatform(expected: Platform, available: [Platform])
   case wrongDigest(expected: ContentDigest, actual: ContentDigest)
   case wrongSize(ContentDigest, expectedBytes: Int64)
-  /// The tar within a layer is not the one that the image's configuration names.
+  /// The digest of a layer's uncompressed tar differs from the diff_id in the image configuration.
   case wrongDiffID(expected: ContentDigest, actual: ContentDigest)
-  /// A server answered with an error; `detail` holds its own words.
+  /// A server responded with an error. `detail` is the server's message.
   case rejected(subject: String, status: UInt16, detail: String)
   case connection(subject: String, reason: String)
   case stalled(subject: String, for: Duration)
@@ -17,7 +17,7 @@ public enum ImageError: Error, Equatable, Sendable {
   case rejectedByProxy(subject: String, status: UInt16)
   /// The failure of each endpoint that was tried, and of each credential provider that failed.
   case endpoints([EndpointFailure], providerErrors: [String])
-  /// This host failed, so that another registry would not help.
+  /// A local failure, for which trying another registry would not help.
   case host(action: String, reason: String)
   case diskFull(directory: String)
   case unknownImage(String)
@@ -32,7 +32,8 @@ public enum ImageError: Error, Equatable, Sendable {
 extension ImageError: CustomStringConvertible {
   private static let charactersMax = 2000
 
-  /// One line. Parts of it come from outside, and must not steer a terminal or flood a status.
+  /// A single line, truncated and without control characters, because parts of it are untrusted
+  /// input.
   public var description: String {
     let scalars = text.unicodeScalars.prefix(Self.charactersMax)
     return String(scalars.map { $0.properties.generalCategory == .control ? " " : Character($0) })

@@ -1,9 +1,9 @@
 import Base
 import HTTP
 
-/// An image's name in full. `nginx` stands for `docker.io/library/nginx:latest`.
+/// A fully qualified image name. `nginx` is short for `docker.io/library/nginx:latest`.
 public struct ImageReference: Hashable, Sendable, CustomStringConvertible {
-  /// A host, with its port where it has one.
+  /// The registry's host, with an optional port.
   public let registry: String
   public let path: String
   public let version: Version
@@ -22,7 +22,7 @@ public struct ImageReference: Hashable, Sendable, CustomStringConvertible {
 
   static let dockerHub = "docker.io"
 
-  /// Reads `[registry/]path[:tag][@digest]`. A digest overrules the tag.
+  /// Parses `[registry/]path[:tag][@digest]`. A digest takes precedence over the tag.
   public init(_ text: String) throws(ImageError) {
     func require(_ condition: Bool, _ reason: String) throws(ImageError) {
       if !condition { throw .invalidName(text, reason: reason) }
@@ -59,7 +59,7 @@ public struct ImageReference: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// Docker Hub goes by three names.
+  /// Normalizes a registry host. Docker Hub has three host names.
   static func canonical(registry: String) -> String {
     let host = registry.lowercased()
     return ["index.docker.io", "registry-1.docker.io"].contains(host) ? dockerHub : host
@@ -70,7 +70,7 @@ public struct ImageReference: Hashable, Sendable, CustomStringConvertible {
       && path.split(byte: "/", omittingEmptySubsequences: false).allSatisfy(isPathPart)
   }
 
-  /// The first part is a registry only where it does not look like a user of Docker Hub.
+  /// Splits off the first component as the registry, unless it looks like a Docker Hub user name.
   private static func splitRegistry(_ name: String) -> (host: String, rest: String) {
     guard case (let first, let rest?) = name.cut(at: "/"),
       first == "localhost" || first.contains(where: { $0 == "." || $0 == ":" || $0.isUppercase })

@@ -1,14 +1,14 @@
 public import Base
 
-/// A wish for an image, as a container states it.
+/// A container's request for an image.
 public struct ImageRequest: Hashable, Sendable {
-  /// The name as its user wrote it, such as `nginx`.
+  /// The name as the user wrote it, such as `nginx`.
   public var name: String
   public var policy: Policy
   /// The contents of pull secrets, each a `.dockerconfigjson` or a `.dockercfg`, tried in order.
   public var secrets: [Bytes]
 
-  /// When the registry is asked (core/v1 PullPolicy).
+  /// The image pull policy (core/v1 PullPolicy).
   public enum Policy: String, Sendable {
     case always = "Always"
     case ifNotPresent = "IfNotPresent"
@@ -22,7 +22,7 @@ public struct ImageRequest: Hashable, Sendable {
   }
 }
 
-/// How far a pull has come. Both numbers are 0 until the manifest has been read.
+/// The progress of an image pull. Both numbers are 0 until the manifest has been read.
 public struct PullProgress: Hashable, Sendable {
   public var receivedBytes: Int64
   public var totalBytes: Int64
@@ -33,15 +33,15 @@ public struct PullProgress: Hashable, Sendable {
   }
 }
 
-/// How an `ImageRequest` ended.
+/// The result of an `ImageRequest`.
 public enum ImageOutcome: Hashable, Sendable {
-  /// It was here already, and no registry was asked.
+  /// The image was already present, and no registry was contacted.
   case present(LocalImage)
   case pulled(LocalImage)
-  /// It is not here, and the policy forbids a pull.
+  /// The image is not present, and the pull policy is `Never`.
   case absent
-  /// The name can be no image's; the text says why.
+  /// The image name is invalid. The value is the reason.
   case invalidName(String)
-  /// The text says in one line what went wrong and where.
+  /// The value is a one-line error message.
   case failed(String)
 }

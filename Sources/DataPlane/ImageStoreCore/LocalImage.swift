@@ -1,23 +1,23 @@
-/// An image that lies unpacked on this host, with the defaults that its configuration gives a
-/// container (OCI image specification, config.md).
+/// An image that is unpacked on this host, with the container defaults from its configuration (OCI
+/// image specification, config.md).
 public struct LocalImage: Hashable, Sendable {
   /// The digest of its configuration, `sha256:...`.
   public var id: String
-  /// Its name by digest, as a pod's status tells it: `docker.io/library/nginx@sha256:...`.
+  /// The name with digest, as reported in the pod status: `docker.io/library/nginx@sha256:...`.
   public var digestName = ""
-  /// The absolute paths of its layers' folders, the lowest first.
+  /// The absolute paths of the layer directories, from bottom to top.
   public var layers: [String] = []
-  /// The sum of its packed layers' sizes.
+  /// The total size of the compressed layers.
   public var sizeBytes: Int64 = 0
   public var entrypoint: [String] = []
   public var command: [String] = []
-  /// Each variable is written `NAME=value`.
+  /// The environment variables, each as `NAME=value`.
   public var environment: [String] = []
-  /// These three are empty where the image does not name them.
+  /// These three fields are empty if the image does not specify them.
   public var workingDirectory = ""
   public var user = ""
   public var stopSignal = ""
-  /// Folders that stay writable even where the root is read-only.
+  /// The directories that stay writable even if the root file system is read-only.
   public var volumes: [String] = []
 
   /// Docker's `Healthcheck` as JSON, or an empty string.

@@ -3,30 +3,30 @@ import JSON
 /// The catalog's record of one image of one repository.
 public struct StoredImage: Equatable, Sendable {
   public let repository: String
-  /// The digest that the repository knows it by: that of its index, where it has one.
+  /// The image's digest in the repository, which is the digest of its index if it has one.
   public let digest: ContentDigest
-  /// Its full names with a tag. A tag moves on when a newer image takes it.
+  /// The fully qualified names with a tag. A tag moves to a newer image that is added under it.
   public var tags: [String]
   public let manifest: ContentDigest
   /// The digest of its configuration.
   public let id: ContentDigest
-  /// The digests of its layers as they are packed, the lowest first.
+  /// The digests of the compressed layers, from bottom to top.
   public let layers: [ContentDigest]
-  /// The digests of its layers' bare tars, in the same order.
+  /// The digests of the uncompressed layers, in the same order.
   public let diffIDs: [ContentDigest]
   public let sizeBytes: Int64
-  /// An image that was loaded or built here cannot be pulled again.
+  /// Whether the image was loaded or built on this host, and so cannot be pulled again.
   public var isImported = false
-  /// The fingerprints of the pull secrets that the registry has accepted for it. Where there is
-  /// none, every pod may have it.
+  /// The fingerprints of the pull secrets that the registry has accepted for the image. If empty,
+  /// every pod may use the image.
   public var fingerprints: [String] = []
 
   public var names: [String] { tags + ["\(repository)@\(digest)"] }
 
-  /// The blobs and the unpacked layers that it needs.
+  /// The digests of the blobs and unpacked layers that the image needs.
   public var contents: [ContentDigest] { [manifest, id] + layers + diffIDs }
 
-  /// Whether a pod that has these secrets gets the image without asking the registry.
+  /// Whether a pod with these pull secrets may use the image without contacting the registry.
   public func allowsAccess(fingerprints candidates: [String]) -> Bool {
     fingerprints.isEmpty || candidates.contains(where: fingerprints.contains)
   }

@@ -7,7 +7,7 @@ public enum ArchiveIndex {
   public static let ociPath = "index.json"
   public static let dockerPath = "manifest.json"
 
-  /// One image under one name. The name is nil where the archive tells none, or only a tag.
+  /// One named image in an archive. The name is nil if the archive specifies none, or only a tag.
   public struct Entry: Hashable, Sendable {
     public let name: String?
     public let content: Content
@@ -15,14 +15,15 @@ public enum ArchiveIndex {
 
   public enum Content: Hashable, Sendable {
     case manifest(Descriptor)
-    /// These are paths within the archive.
+    /// The values are paths within the archive.
     case files(configuration: String, layers: [String])
   }
 
   private static let ociName = "org.opencontainers.image.ref.name"
   private static let containerdName = "io.containerd.image.name"
 
-  /// Leaves out what is no image, and images for other hosts unless there are only such.
+  /// Parses an OCI index. Skips entries that are not images, and images for other platforms unless
+  /// there is no image for this one.
   public static func entries(oci bytes: Bytes) throws(ImageError) -> [Entry] {
     let images = try (JSONValue(bytes, as: ociPath)["manifests"]?.array ?? [])
       .filter(ImageManifest.isImage)
@@ -50,10 +51,10 @@ public enum ArchiveIndex {
 
   public static func path(of blob: Descriptor) -> String { "blobs/sha256/" + blob.digest.hex }
 
-  /// An image on its way into an archive; `blob` points to its manifest.
+  /// An image to write to an archive. `blob` refers to its manifest.
   public typealias ExportedImage = (name: ImageReference, blob: Descriptor, manifest: ImageManifest)
 
-  /// The files beside the blobs that make one archive readable in both formats.
+  /// Returns the index files that make an archive readable in both formats.
   public static func files(for images: [ExportedImage]) -> [(path: String, contents: Bytes)] {
     let oci = images.map { image in
       let name = JSONValue.string(image.name.description)

@@ -1,8 +1,8 @@
 public import Base
 
-/// The SHA-256 that names a manifest, a configuration or a layer.
+/// The SHA-256 digest that identifies a manifest, a configuration or a layer.
 public struct ContentDigest: Hashable, Sendable, CustomStringConvertible {
-  /// Always 64 digits in lower case, and thus safe as a file's name.
+  /// Always 64 lowercase hexadecimal digits, so it is safe as a file name.
   public let hex: String
 
   private static let prefix = "sha256:"
@@ -12,7 +12,7 @@ public struct ContentDigest: Hashable, Sendable, CustomStringConvertible {
     hex = Hex.encode(hash)
   }
 
-  /// Reads `sha256:` and the digits; nil for anything else.
+  /// Parses `sha256:<hex>`. Returns nil for any other text.
   public init?(_ text: String) {
     guard let hash = Hex.decode(String(text.dropFirst(Self.prefix.count))), hash.count == 32
     else { return nil }
@@ -22,6 +22,6 @@ public struct ContentDigest: Hashable, Sendable, CustomStringConvertible {
 
   public var description: String { Self.prefix + hex }
 
-  /// The first digits, by which people tell digests apart.
+  /// The first 12 digits, for display.
   public var short: String { String(hex.prefix(12)) }
 }

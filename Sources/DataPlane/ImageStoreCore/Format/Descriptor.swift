@@ -1,14 +1,14 @@
 public import Base
 import JSON
 
-/// A pointer to a blob (OCI image specification, descriptor.md).
+/// A reference to a blob (OCI image specification, descriptor.md).
 public struct Descriptor: Hashable, Sendable {
   public let digest: ContentDigest
   public let sizeBytes: Int64
 
-  /// Manifests and configurations are read whole, and may be this large.
+  /// The maximum size of a manifest or a configuration, which is read into memory.
   public static let documentBytesMax = 4 << 20
-  /// Keeps sums of sizes far from an overflow.
+  /// The maximum blob size, which prevents overflow in sums of sizes.
   private static let bytesMax: Int64 = 1 << 42
 
   public init(digest: ContentDigest, sizeBytes: Int64) {
@@ -33,13 +33,14 @@ public struct Descriptor: Hashable, Sendable {
   }
 }
 
-/// How a tar is packed, by the name of the program that unpacks it.
+/// The compression format of a tar file. The raw value is the program that decompresses it.
 public enum Compression: String, Sendable {
   case gzip, zstd
 
   public static let magicBytes = 4
 
-  /// Judges by a file's first bytes, since media types are often wrong. Nil is a bare tar.
+  /// Detects the format from a file's first bytes, because media types are often wrong. Returns nil
+  /// for an uncompressed tar.
   public init?(magic: Bytes) {
     if magic.hasPrefix(Bytes([0x1F, 0x8B])) {
       self = .gzip

@@ -11,7 +11,7 @@ public struct ImageConfiguration: Sendable {
     document = try JSONValue(bytes, as: Self.subject)
   }
 
-  /// Describes an image of one layer for this host.
+  /// Creates the configuration of a single-layer image for this host's platform.
   public init(diffID: ContentDigest, command: [String], environment: [String]) {
     document = [
       "architecture": .string(Platform.host.architecture), "os": .string(Platform.host.system),
@@ -44,7 +44,7 @@ public struct ImageConfiguration: Sendable {
     return digests
   }
 
-  /// Describes a stored image to the containers that use it.
+  /// Returns the information that containers need to use a stored image.
   public func localImage(_ stored: StoredImage, layerPath: (ContentDigest) -> String) -> LocalImage
   {
     let defaults = document["config"] ?? .null

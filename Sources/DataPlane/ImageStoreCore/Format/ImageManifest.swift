@@ -4,16 +4,17 @@ import JSON
 /// The blobs of one platform's image, in OCI's format or in Docker's schema 2.
 public struct ImageManifest: Equatable, Sendable {
   public let configuration: Descriptor
-  /// The lowest comes first.
+  /// The layers, from bottom to top.
   public let layers: [Descriptor]
 
-  /// A tag leads to a manifest, or to an index that points to one for each platform.
+  /// A parsed document: either a manifest, or an index that refers to one manifest for each
+  /// platform.
   public enum Parsed: Equatable, Sendable {
     case manifest(ImageManifest)
     case index(chosen: Descriptor)
   }
 
-  /// overlayfs stacks no more.
+  /// The maximum number of lower layers that overlayfs supports.
   static let layersMax = 500
   public static let mediaType = "application/vnd.oci.image.manifest.v1+json"
   static let acceptedTypes = [
@@ -22,7 +23,8 @@ public struct ImageManifest: Equatable, Sendable {
     "application/vnd.docker.distribution.manifest.list.v2+json",
   ]
 
-  /// An image's `artifactType`, where a tool writes one, is the type of its configuration.
+  /// The media types of image configurations. They are also the valid `artifactType` values of an
+  /// image.
   private static let imageTypes = [
     "application/vnd.oci.image.config.v1+json", "application/vnd.docker.container.image.v1+json",
   ]
@@ -44,8 +46,8 @@ public struct ImageManifest: Equatable, Sendable {
       }
       return .index(chosen: try selectManifest(among: entries, for: platform))
     }
-    // Registries also hold charts and signatures. Old images call their configuration an octet
-    // stream, so only a vendor's type tells.
+    // Registries also store charts and signatures. Old images use an octet stream type for their
+    // configuration, so only vendor types are checked.
     if let type = document["config"]?["mediaType"]?.string, type.hasPrefix("application/vnd."),
       !imageTypes.contains(type)
     {
@@ -61,8 +63,8 @@ public struct ImageManifest: Equatable, Sendable {
         layers: try layers.map { layer throws(ImageError) in try Descriptor(layer) }))
   }
 
-  /// An index may also point to signatures, bills of materials and things of unknown types, which
-  /// are no error (image-index.md).
+  /// Whether an index entry is an image. Indexes may also refer to signatures, SBOMs and unknown
+  /// types, which is not an error (image-index.md).
   static func isImage(_ entry: JSONValue) -> Bool {
     entry["mediaType"]?.string.map(acceptedTypes.contains) != false
       && entry["artifactType"]?.string.map(imageTypes.contains) != false
@@ -74,7 +76,7 @@ public struct ImageManifest: Equatable, Sendable {
     let entries = entries.filter(isImage)
     let ranked = entries.compactMap { entry in platform.rank(ofEntry: entry).map { (entry, $0) } }
     guard let best = ranked.min(by: { $0.1 < $1.1 }) else {
-      // Attestations stand in an index under the system "unknown".
+      // An index lists attestations with the operating system "unknown".
       let available = entries.compactMap { $0["platform"].flatMap(Platform.init) }
       throw .wrongPlatform(
         expected: platform, available: available.filter { $0.system != "unknown" })
@@ -98,7 +100,7 @@ public struct ImageManifest: Equatable, Sendable {
     return Bytes(document.text())
   }
 
-  /// Whether a manifest may stand in an OCI archive as it is.
+  /// Whether a manifest can be written to an OCI archive without conversion.
   public static func isOCI(_ bytes: Bytes) -> Bool {
     JSONValue(lenient: bytes)["mediaType"]?.string ?? mediaType == mediaType
   }

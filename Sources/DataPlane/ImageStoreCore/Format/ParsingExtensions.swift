@@ -2,7 +2,7 @@ import Base
 import HTTP
 import JSON
 
-// Small steps that the readers of names, documents and settings share.
+// Extensions shared by the parsers of image names, documents and settings.
 
 extension StringProtocol where SubSequence == Substring {
   /// The part before the first separator, and the part after it if there is a separator.
@@ -17,7 +17,7 @@ extension Character {
 }
 
 extension URL {
-  /// Nil unless the text is a URL with the scheme `http` or `https`.
+  /// Returns nil unless the text is an `http` or `https` URL.
   init?(web text: String, relativeTo base: URL? = nil) {
     guard let url = try? base?.following(text) ?? URL(text) else { return nil }
     self = url
@@ -26,7 +26,7 @@ extension URL {
 }
 
 extension JSONValue {
-  /// Parses a document that errors call `subject`.
+  /// Parses a JSON document. `subject` names the document in error messages.
   init(_ bytes: Bytes, as subject: String) throws(ImageError) {
     do {
       try self.init(parsing: bytes)
@@ -35,7 +35,7 @@ extension JSONValue {
     }
   }
 
-  /// Parses bytes that need not be JSON; those that are not give `null`.
+  /// Parses JSON, and returns `null` for invalid input.
   init(lenient bytes: Bytes) {
     self = (try? JSONValue(parsing: bytes)) ?? .null
   }
@@ -44,7 +44,7 @@ extension JSONValue {
     self = .array(strings.map { .string($0.description) })
   }
 
-  /// The member's texts; none where it is absent or `null`.
+  /// Returns the strings of an array member, or an empty array if it is missing or `null`.
   func strings(_ name: String) -> [String] { self[name]?.array?.compactMap(\.string) ?? [] }
 
   func digest(_ name: String) -> ContentDigest? { self[name]?.string.flatMap { ContentDigest($0) } }

@@ -16,7 +16,8 @@ public struct Platform: Equatable, Sendable, CustomStringConvertible {
     "\(system)/\(architecture)" + (variant.isEmpty ? "" : "/\(variant)")
   }
 
-  /// Ranks the platform of an image: lower is better, and nil means that this one cannot run it.
+  /// Ranks the platform of an image: lower is better, and nil means that it cannot run on this
+  /// platform.
   ///
   /// As in containerd, amd64 falls back to 386, and arm64 to 32-bit arm.
   func rank(of other: Platform) -> Int? {
@@ -42,7 +43,7 @@ public struct Platform: Equatable, Sendable, CustomStringConvertible {
 }
 
 extension Platform {
-  /// Nil where the object names no architecture.
+  /// Returns nil if the object specifies no architecture.
   init?(_ value: JSONValue) {
     guard let name = value["architecture"]?.string, !name.isEmpty else { return nil }
     self.init(

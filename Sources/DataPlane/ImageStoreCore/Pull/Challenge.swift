@@ -1,10 +1,11 @@
-/// A server's demand for authentication, from a `WWW-Authenticate` field (RFC 9110 §11.6.1).
+/// An authentication challenge from a `WWW-Authenticate` header field (RFC 9110 §11.6.1).
 struct Challenge: Equatable {
-  /// The scheme and the parameters' names are in lower case.
+  /// The scheme and the parameter names are lowercase.
   let scheme: String
   private(set) var parameters: [String: String] = [:]
 
-  /// Reads a field, which may hold several: `Basic realm="a", Bearer realm="b",service="c"`.
+  /// Parses all challenges in a header field, such as `Basic realm="a", Bearer
+  /// realm="b",service="c"`.
   static func parseAll(in field: String) -> [Challenge] {
     var challenges: [Challenge] = []
     var rest = field[...]

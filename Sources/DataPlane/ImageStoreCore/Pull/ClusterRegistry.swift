@@ -1,14 +1,15 @@
-/// The place of the cluster's own registry, which is the same in every cluster.
+/// The name and address of the cluster's built-in registry, which are the same in every cluster.
 public enum ClusterRegistry {
-  /// Images' names begin with this. Pods resolve it as they do every Service's name.
+  /// The registry host in image names. Pods resolve it like any other Service name.
   public static let name = "registry.keelson-registry.svc"
-  /// Hosts do not resolve Services' names, so the Service has this fixed address.
+  /// The fixed IP address of the Service, because hosts cannot resolve Service names.
   public static let address = "10.96.0.11"
-  /// Nodes pull at this port, where a certificate of the cluster takes the password's place.
+  /// The port from which nodes pull. It authenticates with a cluster certificate instead of a
+  /// password.
   public static let pullPort: UInt16 = 5001
 
-  /// Returns the name that an image gets there: `app:1` becomes `NAME/app:1`. Throws if it has no
-  /// tag, or names another registry, to which its user may have meant to push.
+  /// Returns an image's name in the cluster's registry: `app:1` becomes `NAME/app:1`. Throws if the
+  /// image has no tag, or names another registry, which may be where the user meant to push.
   public static func name(for image: ImageReference) throws(ImageError) -> ImageReference {
     guard case .tag(let tag) = image.version,
       [name, ImageReference.dockerHub].contains(image.registry)

@@ -6,14 +6,15 @@ import JSON
 public struct PullSecrets: Sendable {
   private let entries: [(key: String, credential: RegistryCredential)]
 
-  /// Reads `.dockerconfigjson` and `.dockercfg` files. A broken one gives no credential.
+  /// Parses `.dockerconfigjson` and `.dockercfg` files. Invalid files are ignored.
   public init(_ files: [Bytes]) {
     self.init(documents: files.map { JSONValue(lenient: $0) })
   }
 
   init(documents: [JSONValue]) {
     let members = documents.flatMap { ($0["auths"] ?? $0).object?.members ?? [] }
-    // In descending order a longer path comes before its prefix, and a name before a star.
+    // In descending order, a longer path comes before its prefix, and a literal name before a
+    // wildcard.
     entries = members.compactMap { member in
       RegistryCredential(member.value).map { (key: Self.normalized(member.name), credential: $0) }
     }.sorted { $0.key > $1.key }
@@ -37,7 +38,8 @@ public struct PullSecrets: Sendable {
     return ImageReference.canonical(registry: host) + "/" + path.dropFirst(version.count)
   }
 
-  /// The ports are equal, the host's labels match one by one, and the key's path is a prefix.
+  /// Whether a key matches a repository: the ports are equal, the host labels match pairwise, and
+  /// the key's path is a prefix.
   static func key(_ key: String, matches repository: String) -> Bool {
     let (pattern, name) = (key.cut(at: "/"), repository.cut(at: "/"))
     let (patternHost, host) = (pattern.before.cut(at: ":"), name.before.cut(at: ":"))

@@ -8,7 +8,7 @@ public struct TarEntry: Hashable, Sendable {
   public var mode: UInt32
   public var user: UInt32
   public var group: UInt32
-  /// The time of the last change, from 1970.
+  /// The modification time, since the Unix epoch.
   public var modified = Duration.zero
   /// Extended attributes by name.
   public var attributes: [Bytes: Bytes] = [:]

@@ -1,12 +1,12 @@
 import Base
 
-/// The block before each file of a tar (POSIX.1-2017, pax, "ustar Interchange Format").
+/// The header block of an entry in a tar archive (POSIX.1-2017, pax, "ustar Interchange Format").
 struct TarHeader {
   private let block: [UInt8]
 
   static let blockBytes = 512
   static let ustarMagic = Array("ustar\u{0}00".utf8)
-  /// Linux takes no longer path.
+  /// The maximum length of a path on Linux.
   private static let pathBytesMax = 4095
   private static let attributePrefix: Bytes = "SCHILY.xattr."
 
@@ -37,12 +37,12 @@ struct TarHeader {
     }
   }
 
-  /// The sum of the bytes, with spaces in place of the sum itself.
+  /// Returns the sum of the bytes, with the checksum field counted as spaces.
   static func checksum(of block: [UInt8]) -> Int64 {
     block.reduce(0) { $0 + Int64($1) } + block[Field.checksum].reduce(0) { $0 + 32 - Int64($1) }
   }
 
-  /// The number of zeros that fill the last block of so many bytes.
+  /// Returns the number of zero bytes that pad `size` to a multiple of the block size.
   static func padding(after size: Int64) -> Int { Int(-size & Int64(blockBytes - 1)) }
 
   var type: Unicode.Scalar { Unicode.Scalar(block[Field.type.lowerBound]) }
@@ -86,7 +86,7 @@ struct TarHeader {
     }
   }
 
-  /// A number that is not negative, from the pax record if there is one.
+  /// Parses a non-negative number from the PAX record if there is one, or else from the field.
   func value<Value: FixedWidthInteger>(
     _ field: Range<Int>, or record: Bytes? = nil
   ) throws(ImageError) -> Value {
@@ -97,7 +97,8 @@ struct TarHeader {
     return value
   }
 
-  /// Numbers are octal digits, or binary where GNU's marker, the highest bit, is set.
+  /// Parses a numeric field: octal digits, or a binary number if the highest bit is set (GNU
+  /// format).
   private func number(_ field: Range<Int>) -> Int64? {
     guard block[field.lowerBound] == 0x80 else {
       let digits = block[field].filter { $0 != 0 && $0 != UInt8(ascii: " ") }

@@ -1,23 +1,24 @@
 public import Base
 
-// header ──file──▶ contents ──▶ header ──block of zeros──▶ ended
+// header ──file──▶ contents ──▶ header ──block of zeros──▶ finished
 //    ├──sparse file in format 1.0──▶ sparseMap ──▶ contents
 //    └──pax records, GNU long name──▶ extended ──▶ header
 
-/// Reads a tar in the formats ustar, pax and GNU, however its bytes are cut. It keeps no contents.
+/// A streaming parser for tar archives in the ustar, pax and GNU formats. Input may be split
+/// anywhere. File contents are not buffered.
 public struct TarReader: Sendable {
   private var state = State.header
   private var buffer = ByteBuffer()
-  /// Bytes to pass over before the next header.
+  /// The number of bytes to skip before the next header.
   private var padding = 0
-  /// These apply to the next entry.
+  /// The PAX records for the next entry.
   private var records: [Bytes: Bytes] = [:]
   private var recordBytes = 0
   private var sparseMap = SparseMap()
   /// The rest of the current sparse file, in reverse order.
   private var segments: [SparseMap.Segment] = []
 
-  /// Each entry gives `begin`, any number of `contents` and `hole`, and `end`.
+  /// Each entry produces `begin`, any number of `contents` and `hole` events, and `end`.
   public enum Event: Hashable, Sendable {
     case begin(TarEntry)
     case contents(Bytes)
@@ -144,11 +145,11 @@ public struct TarReader: Sendable {
     case "L": records["path"] = text
     case "K": records["linkpath"] = text
     case "x": try parse(records: text)
-    default: break  // Global records are ignored, as containerd ignores them.
+    default: break  // Global records are ignored, as in containerd.
     }
   }
 
-  /// Each record is `length key=value` and a line feed; the length counts all of that.
+  /// Parses PAX records. Each is `length key=value` and a line feed; the length includes all of it.
   private mutating func parse(records text: Bytes) throws(ImageError) {
     var rest = text
     while !rest.isEmpty {

@@ -1,13 +1,13 @@
 public import Base
 
-/// The pieces of a tar in pax format. Everything belongs to root and dates from 1970, so that equal
-/// files give an equal digest.
+/// Encodes the parts of a tar archive in pax format. All entries are owned by root and have the
+/// time 0, so identical files produce an identical digest.
 public enum TarWriter {
   private typealias Field = TarHeader.Field
 
   /// Two blocks of zeros end an archive.
   public static let endOfArchive = Bytes([UInt8](repeating: 0, count: 2 * TarHeader.blockBytes))
-  /// Eleven octal digits hold no more.
+  /// The largest size that fits in eleven octal digits.
   private static let plainSizeMax: Int64 = (1 << 33) - 1
 
   public static func directory(_ path: TarPath, mode: UInt32) -> Bytes {
@@ -18,7 +18,7 @@ public enum TarWriter {
     header(path.description, type: "2", mode: 0o777, link: target)
   }
 
-  /// The bytes that stand before and behind a file's contents.
+  /// Returns the header that precedes a file's contents and the padding that follows them.
   public static func file(
     _ path: TarPath, sizeBytes: Int64, mode: UInt32
   ) -> (header: Bytes, padding: Bytes) {
@@ -59,7 +59,7 @@ public enum TarWriter {
     return Bytes(joining: [extended, Bytes(records), padding(after: count), Bytes(block)])
   }
 
-  /// A record's length counts its own digits.
+  /// Encodes a PAX record. Its length includes the digits of the length.
   private static func record(_ key: String, _ value: String) -> String {
     let rest = " \(key)=\(value)\n"
     let count = rest.utf8.count

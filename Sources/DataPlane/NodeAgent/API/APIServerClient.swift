@@ -13,7 +13,7 @@ final class APIServerClient {
   private let loop: EventLoop
   private let logger: Logger
   private let node: String
-  /// Each has a connection of its own, so that no token waits for an Event or a review.
+  /// Separate connections, so that a token request never waits for an Event or a review.
   private let clients: (tokens: HTTPClient, events: HTTPClient, reviews: HTTPClient)?
   private let servers: [HTTPClient.Server]
   private let recorder: CoreHost<EventRecorder>
@@ -34,14 +34,14 @@ final class APIServerClient {
     recorder.setEffectHandler { [weak self] in self?.perform($0) }
   }
 
-  /// Asks for a token. `completion` never runs within this call.
+  /// Requests a service account token. `completion` is always called asynchronously.
   func token(
     _ request: PodTokenRequest, completion: @escaping (Result<IssuedToken, HostFailure>) -> Void
   ) {
     fetch(request.call, request.outcome, request.failure, completion: completion)
   }
 
-  /// Reads the data of a Secret. `completion` never runs within this call.
+  /// Reads the data of a Secret. `completion` is always called asynchronously.
   func secret(
     _ key: ObjectKey, completion: @escaping (Result<[String: String], HostFailure>) -> Void
   ) {
@@ -67,7 +67,7 @@ final class APIServerClient {
     }
   }
 
-  /// Sends a TokenReview or a SubjectAccessReview. `completion` never runs within this call.
+  /// Sends a TokenReview or a SubjectAccessReview. `completion` is always called asynchronously.
   func review(
     _ review: NodeAccessReview,
     completion: @escaping (Result<NodeAccessReview.Result, HostFailure>) -> Void
@@ -90,7 +90,7 @@ final class APIServerClient {
     }
   }
 
-  /// Keeps pods from being scheduled to the devices of a driver that has left the node.
+  /// Prevents pods from being scheduled to the devices of a driver that was removed from the node.
   func deleteResourceSlices(of driver: String) {
     send(DRADriver.deleteSlicesCall(of: driver, from: node), by: clients?.events) {
       [logger] outcome in
@@ -99,7 +99,7 @@ final class APIServerClient {
     }
   }
 
-  /// Has the notice written as an Event a moment later, if there is an API server.
+  /// Records an Event asynchronously, if an API server is configured.
   func record(_ event: PodEventRecord) {
     if clients != nil { recorder.enqueue(.record(event)) }
   }

@@ -1,30 +1,30 @@
 public import ImageStoreCore
 public import NodeAgentCore
 
-/// What one node agent is told at its start.
+/// The startup configuration of a node agent.
 public struct AgentConfiguration: Sendable {
   public var node: String
-  /// Everything the agent and its pods' supervisors keep lies below it.
+  /// The root directory for the state of the agent and its pod supervisors.
   public var directory: String
-  /// What the node reports as its InternalIP.
+  /// The address that the node reports as its InternalIP.
   public var address: String
   public var backoff: RestartBackoff
-  /// The program whose `pod-supervisor` is started for each pod.
+  /// The executable whose `pod-supervisor` subcommand is started for each pod.
   public var executable: String
-  /// Nil: the node serves no logs.
+  /// If nil, the node does not serve logs.
   public var agentPort: AgentPortConfiguration?
-  /// The class of pods that choose none.
+  /// The default runtime class, for pods that do not specify one.
   public var runtime = RuntimeClass.process
   /// Whether pods other than static ones may run as host processes.
   public var allowsHostProcesses = true
-  /// Several nodes may share it.
+  /// The image directory. Several nodes may share it.
   public var imageDirectory: String
-  /// Mirrors and credentials of registries, in the form of k3s. The file need not exist.
+  /// The path of an optional file with registry mirrors and credentials, in the format of k3s.
   public var registriesFile: String
   public var credentialProviders: CredentialProviders?
-  /// The file of the network namespace from which images are pulled; nil for the agent's own.
+  /// The path of the network namespace for image pulls, or nil to use the agent's own.
   public var pullNetwork: String?
-  /// The manifests of static pods lie here. The folder need not exist.
+  /// The directory of static pod manifests. It does not have to exist.
   public var manifestDirectory: String?
   /// The directory for container logs. Nil selects the default, and an empty path selects the pod
   /// directories.
@@ -38,11 +38,11 @@ public struct AgentConfiguration: Sendable {
   public var registration = NodeRegistration()
   public var imageCollection = ImageCollectionPolicy()
   public var runtimeHandlers = RuntimeHandlers.wellKnown
-  /// Without them pods get no tokens, and no Events are written.
+  /// If nil, pods get no service account tokens and no Events are written.
   public var apiServers: APIServers?
   /// Whether pods start with an empty service account token while no API server responds.
   public var isAPIServerOptional = false
-  /// Without a renewal for this long the store drops the heartbeat; renewed each third of it.
+  /// The TTL of the node's heartbeat lease in the store. It is renewed every third of the TTL.
   public var leaseSeconds: Int64 = 10
 
   public init(
@@ -58,7 +58,8 @@ public struct AgentConfiguration: Sendable {
     registriesFile = directory + "/registries.yaml"
   }
 
-  /// Names the agent's process while it has a session with the store.
+  /// The name of the file that identifies the agent's process while it has a session with the
+  /// store.
   public static let sessionName = "session"
 
   var sessionPath: String { directory + "/" + Self.sessionName }

@@ -4,7 +4,7 @@ import ImageStoreCore
 import Linux
 import NodeAgentCore
 
-/// Runs a node's kubelet credential providers and caches their responses. Any thread may use it.
+/// Runs a node's kubelet credential providers and caches their responses. It is thread-safe.
 public struct CredentialProviders: Sendable {
   private let providers: [(provider: CredentialProvider, cache: Guarded<CredentialCache>)]
   private let binDirectory: String

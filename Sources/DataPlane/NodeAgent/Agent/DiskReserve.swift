@@ -2,8 +2,8 @@ import Base
 import EventLoop
 import Linux
 
-/// Room on the node's disk that is given up when the disk is full. A pod that has filled it can
-/// only be stopped by writing its orders and its record.
+/// Reserved disk space that is released when the node's disk is full. Stopping a pod that has
+/// filled the disk requires writing its desired and observed state.
 struct DiskReserve {
   let path: String
   let logger: Logger
@@ -23,7 +23,7 @@ struct DiskReserve {
     }
   }
 
-  /// Runs a write, and runs it once more with the reserve's room if the disk is full.
+  /// Runs `write`. If the disk is full, releases the reserve and runs it again.
   func retryingIfDiskFull(_ write: () throws(PodDirectoryError) -> Void) throws(PodDirectoryError) {
     do throws(PodDirectoryError) {
       try write()

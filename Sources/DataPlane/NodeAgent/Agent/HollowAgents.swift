@@ -4,15 +4,16 @@ public import Linux
 public import NodeAgentCore
 public import StoreClient
 
-/// Many hollow nodes in one process, sharing one client: the real `AgentCore` of each against the
-/// real store, with containers in memory. For tests of scale. On the loop's thread only.
+/// Simulates many nodes in one process for scale tests. Each hollow node runs a real `AgentCore`
+/// against the real store, with in-memory containers, and all share one client. Use it only on the
+/// loop's thread.
 public final class HollowAgents {
   private let logger: Logger
   private let agents: [HollowAgent]
   private let port: HollowPort?
 
-  /// Each node has a heartbeat under a lease of its own; the client's certificate must allow the
-  /// keys of all of them, and the certificate of the port must name them all.
+  /// Each node has its own heartbeat lease. The client certificate must authorize the keys of all
+  /// nodes, and the server certificate of the port must list all their names.
   public init(
     _ nodes: [HollowNode.Configuration], port portConfiguration: AgentPortConfiguration?,
     client: StoreClient,
@@ -37,7 +38,7 @@ public final class HollowAgents {
     logger.info("hollow nodes started", ["nodes": agents.count])
   }
 
-  /// What ran is gone once `body` runs.
+  /// Stops all nodes, discarding their simulated containers, and then calls `body`.
   public func stop(then body: @escaping () -> Void) {
     port?.close()
     var remaining = agents.count
@@ -76,7 +77,7 @@ private final class HollowAgent {
     case .log(let entry):
       logger.log(
         entry.isWarning ? .warn : .info, entry.text, pairs: [["node", name]] + entry.fields)
-    // Hollow nodes speak to no API server.
+    // Hollow nodes do not connect to an API server.
     case .recordEvent: break
     case .stopped:
       host.close()

@@ -2,7 +2,7 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// Runs system calls. Their error becomes a failure that reads "cannot `action`: the error".
+/// Runs system calls, and converts an error to a failure with the message "cannot `action`: error".
 func trying<Value: ~Copyable>(
   to action: @autoclosure () -> String, _ body: () throws(Errno) -> Value
 ) throws(HostFailure) -> Value {
@@ -13,7 +13,7 @@ func trying<Value: ~Copyable>(
   }
 }
 
-/// Runs system calls of which one error is to be expected, and returns nil for that one.
+/// Runs system calls, and returns nil if they fail with the `expected` error.
 @discardableResult
 func ignoringErrno<Value>(_ expected: Errno, _ body: () throws(Errno) -> Value) throws(Errno)
   -> Value?

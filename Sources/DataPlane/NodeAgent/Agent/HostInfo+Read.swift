@@ -3,7 +3,8 @@ import Linux
 import NodeAgentCore
 
 extension HostInfo {
-  /// From /proc and /etc. `directory`: where pods write.
+  /// Reads the host information from /proc and /etc. `directory` is the directory that pods write
+  /// to.
   static func read(directory: String) throws(Errno) -> HostInfo {
     var info = HostInfo(
       hostName: try Machine.hostName(), processors: Machine.processorCount,
@@ -22,7 +23,7 @@ extension HostInfo {
     return info
   }
 
-  /// /proc/meminfo, kibibytes.
+  /// Returns the values of /proc/meminfo, in KiB.
   static func memoryInfo() throws(Errno) -> [String: Int64] {
     var values: [String: Int64] = [:]
     for line in try Files.read("/proc/meminfo").text.split(byte: "\n") {
@@ -34,7 +35,7 @@ extension HostInfo {
 
   static func readNumber(_ path: String) throws(Errno) -> Int64? { Int64(try readFirstLine(path)) }
 
-  /// As Go and Kubernetes name it.
+  /// The host's architecture, as named by Go and Kubernetes.
   static var hostArchitecture: String {
     #if arch(x86_64)
       "amd64"

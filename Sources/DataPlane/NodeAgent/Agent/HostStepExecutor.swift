@@ -1,6 +1,6 @@
 import NodeAgentCore
 
-/// Takes the steps that make and remove a pod's parts on this host. Each blocks its thread.
+/// Runs the steps that create and remove a pod's resources on this host. Each step blocks.
 struct HostStepExecutor: Sendable {
   let network: PodNetwork
   var externalVolumes: ExternalVolumes?

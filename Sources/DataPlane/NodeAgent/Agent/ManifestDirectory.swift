@@ -4,7 +4,7 @@ import EventLoop
 import Linux
 import NodeAgentCore
 
-/// Follows the folder of a node's static pods. It is used on the loop's thread only.
+/// Watches the directory of static pod manifests. Use it only on the loop's thread.
 final class ManifestDirectory {
   private let path: String
   private let node: String
@@ -12,12 +12,13 @@ final class ManifestDirectory {
   private let onChange: ([StaticPod]) -> Void
   private var watch: DirectoryWatchSource?
   private var timer: RepeatingTimer?
-  /// By file name. A file that has become wrong keeps its pod, so a typing error stops nothing.
+  /// The pods by file name. A file that becomes invalid keeps its last pod, so a typo does not stop
+  /// it.
   private var pods: [String: StaticPod] = [:]
   private var reportedErrors: [String: String] = [:]
 
-  /// This finds a folder that is made later, and links whose targets change. It is the kubelet's
-  /// `--file-check-frequency`.
+  /// The polling interval, which detects a directory that is created later and changed link
+  /// targets. It corresponds to the kubelet's `--file-check-frequency`.
   private static let interval = Duration.seconds(20)
   private static let fileExtensions = [".yaml", ".yml", ".json"]
   private static let fileBytesMax: UInt64 = 1 << 20
@@ -48,7 +49,7 @@ final class ManifestDirectory {
     } catch {
       guard error == .notFound else { return reportError(file: "", "\(error)") }
     }
-    // Editors keep their copies under names with a dot or a further ending.
+    // Skip editor backup files, whose names start with a dot or have another extension.
     names = names.filter {
       !$0.hasPrefix(bytes: ".") && Self.fileExtensions.contains(where: $0.hasSuffix)
     }

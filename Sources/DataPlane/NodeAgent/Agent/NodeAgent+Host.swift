@@ -3,7 +3,7 @@ import EventLoop
 import Linux
 import NodeAgentCore
 
-/// The steps that protect the host from its pods.
+/// Protects the host from its pods with security modules and cgroup limits.
 extension NodeAgent {
   /// Returns the host's security modules, after loading the default AppArmor profile.
   static func prepareSecurityModules(logger: Logger) -> SecurityModules {
@@ -51,7 +51,7 @@ extension NodeAgent {
       do throws(Errno) {
         try ParentCgroup.discover().apply(setting)
       } catch {
-        // The condition `LimitsUnkept` reports an agent that may not write cgroups.
+        // If the agent may not write cgroups, the node condition `LimitsUnkept` reports that.
         if [.notFound, .noDevice, .accessDenied].contains(error) { continue }
         logger.warn(
           "failed to set a limit on the parent cgroup of all pods",

@@ -4,7 +4,7 @@ import ImageStore
 import Linux
 import NodeAgentCore
 
-/// What the node reports of itself.
+/// Reports the node's status.
 extension NodeAgent {
   static let nodeReportInterval = Duration.seconds(60)
 

@@ -7,16 +7,17 @@ import Objects
 import Objects
 public import StoreClient
 
-/// Runs one `AgentCore` on a real host: files, folder watches, supervisors, connections.
+/// The node agent, Keelson's counterpart of the kubelet. It runs one `AgentCore` on a real host and
+/// performs its I/O: files, directory watches, supervisor processes and connections.
 ///
-///     StoreCaller ----\                 /--> StoreCaller
-///     ProcessRuntime --+--> AgentCore --+--> ProcessRuntime
-///     Supplier --------|               |--> Supplier
-///     Lookout ---------|               |--> Lookout
-///     PolicyEnforcer --|               |--> PolicyEnforcer
-///     reportNode() ---/                 \--> lease, session mark, log
+///     StoreCaller --------\                 /--> StoreCaller
+///     ProcessRuntime ------+--> AgentCore --+--> ProcessRuntime
+///     PrerequisiteRunner --|                |--> PrerequisiteRunner
+///     PressureMonitor -----|                |--> PressureMonitor
+///     PolicyEnforcer ------|                |--> PolicyEnforcer
+///     reportNode() -------/                  \--> lease file, session file, log
 ///
-/// Every verb is for the loop's thread.
+/// All methods must be called on the loop's thread.
 public final class NodeAgent {
   let configuration: AgentConfiguration
   let host: CoreHost<AgentCore>
@@ -27,7 +28,7 @@ public final class NodeAgent {
   private let pressureMonitor: PressureMonitor
   private let metrics: AgentMetrics
   private let archive: PodArchive
-  /// It is nil on a node that enforces no network policies.
+  /// Nil if the node does not enforce network policies.
   let policies: PolicyEnforcer?
   let registration: RegistrationWatch
   private let lock: FileDescriptor
@@ -36,9 +37,9 @@ public final class NodeAgent {
   private var manifests: ManifestDirectory?
   private var reportTimer: RepeatingTimer?
   private var dnsWarningTimer: RepeatingTimer?
-  /// It is nil until the agent has started.
+  /// Nil until the agent has started.
   private(set) var storage: StorageMonitor?
-  /// It is nil on a node that uses no CNI plugins.
+  /// Nil if the node does not use CNI plugins.
   private(set) var cni: CNIMonitor?
   var parentCgroupSettings: [CgroupValues.Setting] = []
   private var onStopped: (() -> Void)?
@@ -78,7 +79,7 @@ public final class NodeAgent {
     agent.allowsHostProcesses = configuration.allowsHostProcesses
     agent.securityModules = Self.prepareSecurityModules(logger: logger)
     agent.podPIDsMax = try Self.podPIDLimit(configuration.resources)
-    // While a start waits for the disk, the reports of those before it keep the processor busy.
+    // While one pod start waits for the disk, the status reports of earlier ones keep the CPU busy.
     agent.startsMax = max(2, Machine.processorCount)
     agent.volumeCheckInterval = .seconds(5)
     agent.entropy = Machine.randomWord()
@@ -96,7 +97,8 @@ public final class NodeAgent {
         ? try PolicyEnforcer(configuration, client: client, loop: loop, logger: logger) : nil
       self.policies = policies
       try Files.makeDirectories(configuration.podsDirectory)
-      // Else all pods share one block group, where each new file is sought past all that just went.
+      // Otherwise all pods share one block group, where allocating an inode must skip all recently
+      // deleted ones.
       Files.spreadDirectories(in: configuration.podsDirectory)
       lock = try Files.open(configuration.lockPath, [.write, .create], mode: 0o600)
       guard try lock.tryLock() else { throw Errno.wouldBlock }
@@ -122,7 +124,7 @@ public final class NodeAgent {
     prerequisiteRunner.apiServer.onResponse = metrics.countAPIRequest
     host.setEffectHandler { [weak self] in self?.perform($0) }
     host.onStep = { [weak self] _ in
-      // A client that follows a log learns that its container has ended.
+      // Lets clients that follow a log detect that the container has exited.
       self?.agentPort?.observedStateChanged()
       self?.metrics.coreDidStep()
     }
@@ -158,7 +160,7 @@ public final class NodeAgent {
     try startPolicies(for: pods)
     try monitorCNI()
     logger.info("node agent started", ["node": configuration.node, "pods": pods.count])
-    // First, so that what the node has is known before a pod is taken.
+    // Report first, so that the node's capacity is known before any pod is admitted.
     reportNode()
     pressureMonitor.start()
     var recoveredState = AgentCore.RecoveredState(lease: savedLease(), pods: pods)
@@ -188,7 +190,8 @@ public final class NodeAgent {
     }
   }
 
-  /// The pods go on: their supervisors do not need the agent. Then `body` runs.
+  /// Stops the agent, and then calls `body`. Pods keep running, because their supervisors do not
+  /// depend on the agent.
   public func stop(then body: @escaping () -> Void) {
     onStopped = body
     host.enqueue(.stop)
@@ -255,7 +258,7 @@ public final class NodeAgent {
     }
   }
 
-  /// To be called on SIGCHLD.
+  /// Call this on SIGCHLD.
   public func childrenChanged() {
     runtime?.childrenChanged()
   }
@@ -313,7 +316,7 @@ public final class NodeAgent {
     archive.close { [self] in onStopped.take()?() }
   }
 
-  // MARK: - Files of the agent's own
+  // MARK: - Agent state files
 
   private func savedLease() -> Int64? {
     // Without a saved lease, a new one is granted.
@@ -347,7 +350,7 @@ public final class NodeAgent {
   }
 }
 
-/// The agent's pods, for its port.
+/// Locates the logs of the agent's pods for the kubelet API.
 private struct AgentLogLocator: PodLogLocator {
   let host: CoreHost<AgentCore>
 

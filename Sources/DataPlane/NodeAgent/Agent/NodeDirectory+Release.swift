@@ -2,19 +2,20 @@ import Linux
 public import NodeAgentCore
 
 extension NodeDirectory {
-  /// The troubles that `releaseHost` met.
+  /// The failures that occurred during `releaseHost`.
   public struct ReleaseResult {
-    /// A process, a mount or the like may be left, and only the node's folder says which.
+    /// Failures that may have left a process or a mount behind, recorded only in the node's
+    /// directory.
     public var failures: [HostFailure] = []
-    /// A pod's network did not let it go. Its links have ended with its namespace all the same.
+    /// Failures to detach a pod's network. The pod's links were still removed with its namespace.
     public var networkFailures: [HostFailure] = []
   }
 
-  /// Gives back all that the node's pods hold of the host: processes, control groups, links, tables
-  /// and mounts. Their files on disk stay, so the next agent goes on as after a reboot.
+  /// Releases all host resources of the node's pods: processes, cgroups, network links, nftables
+  /// tables and mounts. Files on disk are kept, so the next agent continues as after a reboot.
   ///
-  /// Neither the agent nor a supervisor may run. One pod's failure does not keep the others from
-  /// being released, and the call may be repeated.
+  /// The agent and the supervisors must not be running. A failure for one pod does not affect the
+  /// others, and the call is idempotent.
   public func releaseHost() -> ReleaseResult {
     let network = PodNetwork(NetworkSettings(), nodeDirectory: path)
     var result = ReleaseResult()
@@ -41,7 +42,7 @@ extension NodeDirectory {
       do throws(HostFailure) {
         try network.detach(pod)
       } catch {
-        // A CNI plugin whose daemon was itself a pod would fail for ever.
+        // A CNI plugin whose daemon ran as a pod would never succeed.
         result.networkFailures.append(HostFailure("pod \(pod.uid): \(error.message)"))
       }
       try VolumeDirectories(pod).unmount()

@@ -2,7 +2,7 @@ import Base
 import Linux
 public import NodeAgentCore
 
-/// A node's folder, as it is used before its agent starts and after that has ended.
+/// A node's state directory. It can also be used while the agent is not running.
 public struct NodeDirectory: Sendable {
   public let path: String
 
@@ -14,14 +14,14 @@ public struct NodeDirectory: Sendable {
     path = Files.directory(of: Files.directory(of: pod.path))
   }
 
-  /// The same folder by a path without links and dots.
+  /// The same directory by its canonical path.
   var resolved: NodeDirectory {
     do throws(Errno) {
       let directory = try Files.open(path, [.read, .directory])
       defer { extendLifetime(directory) }
       return NodeDirectory(try Files.linkTarget(directory.procPath))
     } catch {
-      // Whoever uses the folder meets the failure and reports it.
+      // The next use of the directory fails too, and reports the error.
       return self
     }
   }
@@ -30,11 +30,11 @@ public struct NodeDirectory: Sendable {
   var volumesPath: String { path + "/volumes" }
   /// Exists only if the node does not use the host's `/var/lib/kubelet`.
   var kubeletPath: String { path + "/kubelet" }
-  /// Holds the lease under which the node's heartbeat stands, for the next start.
+  /// The file that stores the ID of the node's heartbeat lease for the next start.
   var leasePath: String { path + "/lease" }
   private var runtimePath: String { path + "/runtime" }
 
-  /// Tells whether an agent has ever worked here.
+  /// Whether an agent has ever used this directory.
   public var isUsed: Bool { Files.exists(podsPath) }
 
   /// The runtime of a new node. It does not depend on whether containers can start, because the
@@ -62,7 +62,7 @@ public struct NodeDirectory: Sendable {
   public func saveRuntime(_ runtime: RuntimeClass) throws(HostFailure) {
     try trying(to: "write \(runtimePath)") { () throws(Errno) in
       let contents = Bytes(runtime.rawValue + "\n")
-      // An agent has to start on a full disk too.
+      // Skip an unnecessary write, because the agent must be able to start on a full disk.
       if Files.exists(runtimePath), try Files.read(runtimePath) == contents { return }
       try Files.replace(runtimePath, with: contents)
     }

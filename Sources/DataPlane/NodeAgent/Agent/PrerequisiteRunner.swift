@@ -8,8 +8,8 @@ import NodeAgentCore
 import Objects
 import Transport
 
-/// Carries out the core's `PrerequisiteCommand`s: by worker threads on the host, by the image
-/// service and by the API server. On the loop's thread only.
+/// Executes the core's `PrerequisiteCommand`s, using worker threads, the image service and the API
+/// server. Use it only on the loop's thread.
 final class PrerequisiteRunner {
   let images: ImageService
   let apiServer: APIServerClient
@@ -21,9 +21,10 @@ final class PrerequisiteRunner {
   private var startedPlugins: NodePlugins?
   private let logger: Logger
   private let setupPool: WorkerPool
-  /// Removals and measurements wait for the kernel or walk whole trees; no start waits behind them.
+  /// Removals and measurements block in the kernel or walk large trees, so they must not delay pod
+  /// starts.
   private let cleanupPool: WorkerPool
-  /// A volume may take minutes to grow; no pod waits behind that unless the volume is its own.
+  /// Expanding a volume may take minutes, which must not delay the pods that do not use it.
   private let volumePool: WorkerPool
   private let warmer: CgroupLockWarmer
   private let deliver: (_ uid: String, PrerequisiteEvent) -> Void
@@ -32,7 +33,7 @@ final class PrerequisiteRunner {
   private var layerCleanupTimer: RepeatingTimer?
   private var unusedLayers: [String: Int] = [:]
 
-  /// The proxy looks for drift as often.
+  /// The same interval as the proxy's check for drift.
   private static let repairInterval = Duration.seconds(10)
 
   init(
@@ -103,8 +104,8 @@ final class PrerequisiteRunner {
     apiServer.close()
   }
 
-  /// The host's OCI runtime, or why it has none. It is looked for until it is found, so that a
-  /// package may be installed under an agent that runs.
+  /// Returns the host's OCI runtime, or why there is none. The search is repeated until it
+  /// succeeds, so a runtime can be installed while the agent is running.
   func runtime() -> Result<OCIRuntime, HostFailure> {
     if let cachedRuntime { return .success(cachedRuntime) }
     let outcome = OCIRuntime.find(
@@ -113,8 +114,8 @@ final class PrerequisiteRunner {
     return outcome
   }
 
-  /// Returns the plugins, or why the node has none. They are started at the first call that can do
-  /// so, because an agent must also start on a full disk.
+  /// Returns the plugins, or why the node has none. They are started lazily and retried on each
+  /// call, because an agent must be able to start on a full disk.
   func plugins() -> Result<NodePlugins, HostFailure> {
     guard configuration.runtime == .containers else {
       return .failure(HostFailure("NFS and CSI volumes require a node with --runtime containers"))

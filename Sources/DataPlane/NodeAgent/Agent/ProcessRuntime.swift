@@ -3,13 +3,13 @@ import EventLoop
 import Linux
 import NodeAgentCore
 
-/// Runs pods as processes: carries out the core's commands by files, folder watches and
-/// supervisors.
+/// The pod runtime of a real node. Executes the core's commands with state files, directory watches
+/// and supervisor processes.
 ///
-///     keep, order --> files          folder watch --> observed
-///     startSupervisor --> child --> supervisorEnded        call --> ContainerCaller --> called
+///     saveSpec, saveDesiredState --> files         directory watch --> observed
+///     startSupervisor --> child --> supervisorExited  call --> ContainerCallRunner --> callCompleted
 ///
-/// On the loop's thread only.
+/// Use it only on the loop's thread.
 final class ProcessRuntime {
   private let configuration: AgentConfiguration
   private let loop: EventLoop
@@ -33,7 +33,7 @@ final class ProcessRuntime {
     var desiredState: DesiredPodState?
   }
 
-  /// `deliver` is called at once, also from within `perform`.
+  /// `deliver` is called synchronously, including from within `perform`.
   init(
     _ configuration: AgentConfiguration, archive: PodArchive, loop: EventLoop, logger: Logger,
     deliver: @escaping ([PodRuntimeEvent]) -> Void
@@ -75,12 +75,13 @@ final class ProcessRuntime {
     watch = nil
   }
 
-  /// Takes back the room that a full disk was given, so that the next eviction can be ordered too.
+  /// Reserves disk space again after a full disk released it, so that the next eviction can be
+  /// saved.
   func restoreReserve() {
     if configuration.runtime == .containers { reserve.allocate() }
   }
 
-  // MARK: - What is there
+  // MARK: - Recovery and observation
 
   /// Returns the pods of the previous agent. Call it once, before any command.
   func recoverPods() throws(PodDirectoryError) -> [StoredPod] {
@@ -94,7 +95,8 @@ final class ProcessRuntime {
     for uid in names.sorted() where Pod.isValidUID(uid) {
       let directory = directory(uid)
       do throws(PodDirectoryError) {
-        // A folder without it was made by an agent that ended before the pod was taken up.
+        // The spec is missing if an agent exited after creating the directory but before saving the
+        // spec.
         guard let spec = try directory.recoverSpec(logger: logger) else { continue }
         logs.configure(directory, spec)
         stored.append(try add(directory, spec))
@@ -120,7 +122,8 @@ final class ProcessRuntime {
     } catch {
       throw .system(path: directory.path, error)
     }
-    // An earlier agent may have ended between writing the orders and ringing.
+    // A previous agent may have exited after writing the desired state but before notifying the
+    // supervisor.
     try directory.notifySupervisor()
     let (observedState, isSupervised) = try observe(directory)
     let desiredState = try directory.recoverDesiredState(after: observedState, logger: logger)
@@ -167,7 +170,7 @@ final class ProcessRuntime {
     try supervisors.observe(directory) { [self] in deliver(observationEvents(directory.uid)) }
   }
 
-  /// To be called on SIGCHLD.
+  /// Call this on SIGCHLD.
   func childrenChanged() {
     supervisors.reap { caller?.childExited(pid: $0, exit: $1) }
   }
@@ -217,7 +220,7 @@ final class ProcessRuntime {
     }
   }
 
-  /// Writes the orders again if their file was damaged, since a new supervisor depends on it.
+  /// Rewrites the desired state if its file is corrupt, because a new supervisor depends on it.
   private func restoreDesiredState(of uid: String) {
     guard let directory = pods[uid]?.directory, let desiredState = pods[uid]?.desiredState else {
       return

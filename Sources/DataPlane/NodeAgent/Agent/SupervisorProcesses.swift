@@ -3,8 +3,8 @@ import EventLoop
 import Linux
 import NodeAgentCore
 
-/// The agent's hold on its pods' supervisors: it starts them, notices their ends, and as a
-/// subreaper inherits the containers of one that is killed. For the main thread only.
+/// Manages the pods' supervisor processes: starts them, detects their exits, and as a subreaper
+/// inherits the containers of a killed supervisor. Use it only on the main thread.
 final class SupervisorProcesses {
   private let executable: String
   private let loop: EventLoop
@@ -13,13 +13,13 @@ final class SupervisorProcesses {
   private var template: SupervisorTemplateClient?
   /// The pods whose supervisor is a child of this agent.
   private var podsWithChild: Set<PodDirectory> = []
-  /// The supervisors that an earlier agent started.
+  /// The supervisors that a previous agent started.
   private var adopted: [PodDirectory: AdoptedSupervisor] = [:]
   private var observedStates: [PodDirectory: ObservedPodState] = [:]
 
   private enum AdoptedSupervisor {
     case watched(ProcessWatcher)
-    /// The lock is changing hands, and its file does not name its holder yet.
+    /// The lock is being acquired or released, and its file does not identify the holder yet.
     case retrying(LoopTimer)
   }
 
@@ -34,7 +34,8 @@ final class SupervisorProcesses {
     Signal.pipe.ignore()
   }
 
-  /// `onExit` runs once, and within this call if the supervisor cannot be started.
+  /// Starts a supervisor. `onExit` is called once, synchronously if the supervisor cannot be
+  /// started.
   func start(for pod: PodDirectory, onExit: @escaping (SupervisorExit) -> Void) {
     do throws(Errno) {
       let pid = try runningTemplate(in: Files.directory(of: pod.path)).startSupervisor(for: pod)
@@ -44,7 +45,7 @@ final class SupervisorProcesses {
         onExit(classifyExit(exit, in: pod))
       }
     } catch {
-      // A late answer must not be taken for that of the next request.
+      // A late response must not be mistaken for the response to the next request.
       stopTemplate()
       logger.error(
         "failed to start a pod supervisor (the process that runs a pod's containers)",
@@ -95,12 +96,12 @@ final class SupervisorProcesses {
     }
   }
 
-  /// Reads a pod's record and whether a supervisor holds the pod. If one does that is no child,
-  /// `onChange` runs when it may have ended.
+  /// Reads a pod's observed state and whether a supervisor holds its lock. If that supervisor is
+  /// not a child process, `onChange` is called when it may have exited.
   func observe(
     _ pod: PodDirectory, onChange: @escaping () -> Void
   ) throws(PodDirectoryError) -> (record: ObservedPodState?, isSupervised: Bool) {
-    // The lock first: a record read before the supervisor's end might not be its last.
+    // Check the lock first: a state read before the supervisor exits might not be its final one.
     let isSupervised = try pod.isSupervised()
     if !isSupervised, !podsWithChild.contains(pod) {
       observedStates[pod] = try pod.recoverObservedState(
@@ -108,7 +109,7 @@ final class SupervisorProcesses {
     } else if let record = try PodDirectory.unlessCorrupt(pod.readObservedState) {
       observedStates[pod] = record
     } else if observedStates[pod] != nil {
-      // The supervisor writes its record again.
+      // Makes the supervisor rewrite its corrupt state file.
       try pod.notifySupervisor()
     }
     if !isSupervised {
@@ -122,8 +123,8 @@ final class SupervisorProcesses {
     return (observedStates[pod], isSupervised)
   }
 
-  /// Finds containers that have exited although their record says that they run. A supervisor
-  /// cannot record an exit while the disk is full or read-only.
+  /// Finds containers that have exited but are recorded as running. A supervisor cannot record an
+  /// exit while the disk is full or read-only.
   func unrecordedExits() -> [PodRuntimeEvent] {
     observedStates.flatMap { pod, record in
       record.containers.compactMap(\.running?.process).filter(Self.hasExited).map {
@@ -142,7 +143,8 @@ final class SupervisorProcesses {
     }
   }
 
-  /// Watching the lock's file is not enough: the kernel tells of its closing before it unlocks it.
+  /// Watches the lock holder's process. Watching the lock file is not enough, because the kernel
+  /// reports the close before it releases the lock.
   private func watchLockHolder(of pod: PodDirectory, onChange: @escaping () -> Void)
     -> AdoptedSupervisor
   {
@@ -172,8 +174,8 @@ final class SupervisorProcesses {
     for pod in adopted.keys { unwatch(pod) }
   }
 
-  /// To be called on SIGCHLD; `other` hears of every child that is no supervisor. Children that
-  /// other threads have started are left to them.
+  /// Call this on SIGCHLD. `other` is called for each exited child that is not a supervisor.
+  /// Children of other threads are not reaped.
   func reap(other: (Int32, ProcessExit) -> Void) {
     children.reap { pid, exit in
       recordExit(ofOrphan: pid, exit)
@@ -181,7 +183,8 @@ final class SupervisorProcesses {
     }
   }
 
-  /// Leaves a container's end for the pod's next supervisor, which is not that container's parent.
+  /// Saves a container's exit status for the pod's next supervisor, which is not the container's
+  /// parent.
   private func recordExit(ofOrphan pid: Int32, _ exit: ProcessExit) {
     for (pod, record) in observedStates {
       for container in record.containers {

@@ -1,7 +1,8 @@
 import Base
 import Linux
 
-/// A running `SupervisorTemplate` as the agent sees it. The template ends when this object goes.
+/// The agent's connection to a running `SupervisorTemplate`. The template process exits when this
+/// object is released.
 final class SupervisorTemplateClient {
   let process: Process
   private let requests: FileDescriptor
@@ -9,11 +10,11 @@ final class SupervisorTemplateClient {
 
   private static let timeoutMilliseconds: Int32 = 10_000
 
-  /// Must be called on the main thread, whose children the supervisors then are.
+  /// Must be called on the main thread, which becomes the parent of the supervisors.
   init(executable: String, podsDirectory: String) throws(Errno) {
     let input = try Pipe()
     let output = try Pipe()
-    // A copy writes its own command line over this one, and needs room for a uid.
+    // A forked supervisor overwrites this command line with its own, and needs space for a pod UID.
     let padding = String(repeating: " ", count: 36)
     var specification = ProcessSpecification(
       executable, ["supervisor-template", "--pods", podsDirectory, "--room", padding])
@@ -25,7 +26,7 @@ final class SupervisorTemplateClient {
     responses = output.takeReader()
   }
 
-  /// Has a supervisor made and answers its pid. It blocks for as long as a fork takes.
+  /// Asks the template to fork a supervisor, and returns its PID. Blocks during the fork.
   func startSupervisor(for pod: PodDirectory) throws(Errno) -> Int32 {
     try requests.write(Bytes(pod.uid))
     var epoll = try Epoll()

@@ -2,7 +2,7 @@ import EventLoop
 import Linux
 
 extension TCPConnection {
-  /// Takes over a connected Unix socket, whose peer has no address.
+  /// Takes ownership of a connected Unix socket, whose peer has no address.
   convenience init(
     local socket: consuming Socket, loop: EventLoop, delegate: any TCPConnectionDelegate
   ) throws(Errno) {

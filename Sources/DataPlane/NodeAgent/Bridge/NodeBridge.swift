@@ -3,8 +3,8 @@ import Linux
 import Netlink
 public import NodeAgentCore
 
-/// A `BridgeLayout` as it is set up in the kernel. Every verb does only what is missing, so it may
-/// be repeated after a crash.
+/// Configures a `BridgeLayout` in the kernel. All methods are idempotent, so they can be repeated
+/// after a crash.
 public struct NodeBridge {
   private let layout: BridgeLayout
 
@@ -42,7 +42,7 @@ public struct NodeBridge {
     try installNAT(excluding: internalRanges)
   }
 
-  /// Puts back the nodes' way out if a firewall's reload has flushed it, and tells whether it did.
+  /// Reinstalls the NAT rules if a firewall reload has flushed them. Returns whether it did.
   public func restoreNAT(excluding internalRanges: [IPRange]) throws(HostFailure) -> Bool {
     var isIntact = true
     for range in layout.ranges where try !Self.table(range.family).exists() { isIntact = false }
@@ -51,7 +51,7 @@ public struct NodeBridge {
     return true
   }
 
-  /// Pins the host's own network namespace, so that processes on further nodes can enter it.
+  /// Bind-mounts the host's network namespace, so that processes of additional nodes can enter it.
   public func mountHostNamespace(at path: String) throws(HostFailure) {
     guard !Mounts.isMountPoint(path) else { return }
     try trying(to: "bind-mount the host's network namespace at \(path)") { () throws(Errno) in
@@ -60,12 +60,13 @@ public struct NodeBridge {
     }
   }
 
-  /// Makes a node's network namespace, pins it at `namespace` and links it to the bridge.
+  /// Creates a node's network namespace, bind-mounts it at `namespace` and connects it to the
+  /// bridge.
   public func connect(node index: Int, at namespace: String) throws(HostFailure) {
     let port = layout.port(ofNode: index)
     try trying(to: "connect the network namespace \(namespace) to the bridge") { () throws(Errno) in
       if !Mounts.isMountPoint(namespace) {
-        // A link that is left over leads to a namespace that nobody can enter any more.
+        // A leftover link belongs to a namespace that can no longer be entered.
         try NetlinkSocket.change(NetworkLink.delete(named: port.name), ignoring: .noDevice)
         try Namespaces.create(.network, at: namespace)
       }
@@ -80,7 +81,7 @@ public struct NodeBridge {
       var kernel = try NetlinkSocket(.route)
       try kernel.perform([
         NetworkLink.join(index: portIndex, bridge: bridge.index),
-        // A node that dials a node port of the host may be led to a pod of its own.
+        // A node's connection to a NodePort of the host may be routed back to one of its own pods.
         NetworkLink.allowHairpin(index: portIndex),
       ])
       try bringUp(port.name, addresses: [])

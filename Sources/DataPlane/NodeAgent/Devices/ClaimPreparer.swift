@@ -3,7 +3,7 @@ import EventLoop
 import Linux
 import NodeAgentCore
 
-/// Has DRA drivers prepare and unprepare the ResourceClaims of pods. Every call blocks.
+/// Calls DRA drivers to prepare and unprepare the ResourceClaims of pods. All calls block.
 ///
 /// The file `claims` in a pod's directory is written before the first call to a driver, and removed
 /// after the last. Drivers must tolerate repeated calls, so no response is stored.
@@ -13,7 +13,8 @@ final class ClaimPreparer: Sendable {
   private let registry: LoopBound<PluginRegistry>
   /// Held from reading the pods' files until one is written.
   private let recordsLock = Guarded(false)
-  /// Held while a driver is called, so that a shared claim is not prepared and unprepared at once.
+  /// Held while a driver is called, so that a shared claim is not prepared and unprepared
+  /// concurrently.
   private let driverLocks = Guarded<[String: Guarded<Bool>]>([:])
 
   init(_ node: NodeDirectory, client: PluginClient, registry: LoopBound<PluginRegistry>) {
@@ -54,7 +55,7 @@ final class ClaimPreparer: Sendable {
     return devices
   }
 
-  /// Unprepares the claims of a pod whose containers have been removed, unless another pod has
+  /// Unprepares the claims of a pod whose containers have been removed, unless another pod uses
   /// them.
   func release(_ pod: PodDirectory) throws(HostFailure) {
     var remaining = try Self.claims(of: pod)

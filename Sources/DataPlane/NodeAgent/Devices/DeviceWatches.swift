@@ -9,7 +9,7 @@ final class DeviceWatches {
   private let client: PluginClient
   private let logger: Logger
   private var connected: [String: (plugin: DevicePlugin, connection: GRPCClient)] = [:]
-  /// The number of devices that each plugin listed last. It stays when the plugin disconnects.
+  /// The number of devices that each plugin last listed. It is kept when the plugin disconnects.
   private var totals: [String: Int] = [:]
 
   init(client: PluginClient, logger: Logger) {

@@ -3,20 +3,20 @@ import Linux
 import NodeAgentCore
 import PodHistory
 
-/// Reads and writes the folder `gone` of a node. Its calls block their thread.
+/// Reads and writes a node's `gone` directory, the archive of deleted pods. All calls block.
 ///
-///     histories/<uid>                   the `PodHistory` of a pod that is still there
-///     arrivals/<milliseconds>_<uid>/    the folder of a pod that has just gone
-///     pods/<a GoneFileName>             all that stays of a pod
+///     histories/<uid>                   the `PodHistory` of a pod that still exists
+///     arrivals/<milliseconds>_<uid>/    the directory of a deleted pod, not yet archived
+///     pods/<file name>                  the archive file of one pod
 ///
-/// Nothing is synced, so that no pod's start waits behind it. A file that a loss of power has torn
-/// is passed over until it expires.
+/// Files are not synced, so that pod starts never wait for them. A file that a power failure has
+/// corrupted is skipped until it expires.
 struct ArchiveDirectory: Sendable {
   private let historiesPath: String
   private let pendingPath: String
   private let podsPath: String
 
-  /// Names a pod's folder that waits to be condensed.
+  /// Identifies a deleted pod whose directory is waiting to be archived.
   struct PendingPod: Sendable {
     let uid: String
     let time: WallTime
@@ -27,7 +27,7 @@ struct ArchiveDirectory: Sendable {
     let bytes: Int
   }
 
-  /// Nearly every summary fits into a first read of this size.
+  /// The size of the first read, which is enough for almost every summary.
   private static let summaryBytes = 4096
 
   init(of node: NodeDirectory) {
@@ -55,9 +55,9 @@ struct ArchiveDirectory: Sendable {
     try Files.removeTree("\(historiesPath)/\(uid)")
   }
 
-  // MARK: - Arrivals
+  // MARK: - Pending pods
 
-  /// Takes the folder away from the node's pods, by one rename.
+  /// Atomically moves the pod's directory out of the node's `pods` directory.
   func moveToPending(_ pod: PodDirectory) throws(Errno) -> PendingPod {
     let pending = PendingPod(uid: pod.uid, time: Machine.wallTime())
     try ensureDirectory(pendingPath)
@@ -78,7 +78,7 @@ struct ArchiveDirectory: Sendable {
     try pendingPods().map { directory(of: $0) }
   }
 
-  /// Writes the pod's file. Returns nil where the folder holds no pod that can be read.
+  /// Writes the pod's archive file. Returns nil if the directory contains no readable pod.
   func archive(_ pending: PendingPod, history: PodHistory) throws -> File? {
     let directory = directory(of: pending)
     guard let spec = try directory.readSpec() else { return nil }
@@ -89,7 +89,8 @@ struct ArchiveDirectory: Sendable {
       Self.lastLines(of: directory.logPath(container: container, attempt: attempt))
     }
     guard let pod, let name = DeletedPodFileName(of: pod) else { return nil }
-    // A draft that a crash or a full disk cuts short goes with the pod's folder.
+    // If a crash or a full disk interrupts the write, the temporary file is removed with the pod's
+    // directory.
     let (temporaryPath, file) = (directory.path + "/condensed", pod.file)
     try Files.open(temporaryPath, [.write, .create, .truncate], mode: 0o600).write(file)
     try ensureDirectory(podsPath)
@@ -120,7 +121,7 @@ struct ArchiveDirectory: Sendable {
 
   // MARK: - Pods
 
-  /// The oldest comes first.
+  /// Returns the archive files, oldest first.
   func files() throws(Errno) -> [File] {
     try fileNames().map { name throws(Errno) in
       File(name: name, bytes: Int(clamping: try Files.status(path(of: name)).size))
@@ -160,7 +161,7 @@ struct ArchiveDirectory: Sendable {
     Files.exists(directory) ? try Files.list(directory) : []
   }
 
-  /// Folders are made when they are needed: an agent has to start on a full disk too.
+  /// Directories are created lazily, because an agent must be able to start on a full disk.
   private func ensureDirectory(_ directory: String) throws(Errno) {
     if !Files.exists(directory) { try Files.makeDirectories(directory) }
   }

@@ -5,20 +5,20 @@ import NodeAgentCore
 import Objects
 import PodHistory
 
-/// Keeps the last lines, exits, peaks and events of the pods that have left this node.
+/// Archives the last log lines, exit statuses, peak usage and events of this node's deleted pods.
 ///
 ///     events, usage, exits --> PodHistory --\
-///     the pod's folder ------> rename -------+--> one file --> GoneRetention --> removed
+///     the pod's directory ---> rename -------+--> one file --> retention limits --> removed
 ///
-/// Only the rename happens on the loop. One worker does the rest in order, so a search finds every
-/// pod that went before it. A failure is logged and never holds a pod up. Every verb is for the
-/// loop's thread.
+/// Only the rename runs on the loop. One worker does the rest in order, so a search finds every pod
+/// that was deleted before it. Failures are logged and never block a pod. All methods must be
+/// called on the loop's thread.
 final class PodArchive {
   private let directory: ArchiveDirectory
   private let loop: EventLoop
   private let logger: Logger
   private let worker: WorkerPool
-  /// Holds an entry for each pod on the node, by its uid.
+  /// The history of each pod on the node, by UID.
   private var histories: [String: PodHistory] = [:]
   private var unsaved: Set<String> = []
   private var retention = DeletedPodRetention()
@@ -26,7 +26,7 @@ final class PodArchive {
   private var timer: RepeatingTimer?
 
   private static let syncInterval = Duration.seconds(10)
-  /// More searches than this are refused, since the folders of pods wait behind them.
+  /// Further searches are rejected, because they would delay the archiving of pods.
   private static let searchesMax = 32
 
   init(of node: NodeDirectory, loop: EventLoop, logger: Logger) throws(Errno) {
@@ -36,7 +36,7 @@ final class PodArchive {
     worker = try WorkerPool(threads: 1)
   }
 
-  /// Resumes the work of the previous agent. `uids` lists the pods that it left on the node.
+  /// Resumes the work of the previous agent. `uids` lists the pods that still exist on the node.
   func start(with uids: [String]) {
     runOnWorker("list the archived logs and status of deleted pods") {
       try $0.files()
@@ -64,13 +64,13 @@ final class PodArchive {
     }
   }
 
-  /// Calls `completion` once all that is known has been written.
+  /// Calls `completion` after all pending data has been written.
   func close(then completion: @escaping () -> Void) {
     timer?.cancel()
     saveHistories(then: completion)
   }
 
-  // MARK: - While a pod is there
+  // MARK: - Existing pods
 
   func startHistory(of uid: String) {
     if histories[uid] == nil { histories[uid] = PodHistory() }
@@ -105,10 +105,10 @@ final class PodArchive {
     loop.offload(to: worker, {}, completion: { completion() })
   }
 
-  // MARK: - Once it is gone
+  // MARK: - Deleted pods
 
-  /// Takes over the folder of a pod of which nothing runs. Where the folder cannot be moved, as on
-  /// a full disk, it is removed.
+  /// Archives the directory of a pod that is no longer running. If the directory cannot be moved,
+  /// for example on a full disk, it is removed.
   func add(_ pod: PodDirectory) throws(Errno) {
     let history = histories.removeValue(forKey: pod.uid)
     do {
@@ -120,7 +120,7 @@ final class PodArchive {
     }
   }
 
-  /// Fails with `busy` while too many searches wait.
+  /// Fails with `busy` if too many searches are pending.
   func search(
     _ query: DeletedPodQuery, completion: @escaping (Result<DeletedPodList, Errno>) -> Void
   ) {

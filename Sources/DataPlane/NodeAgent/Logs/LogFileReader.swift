@@ -1,8 +1,8 @@
 import Base
 import Linux
 
-/// Reads the log of one attempt, from its oldest rotated file to the end of its current file. It
-/// continues across rotations.
+/// Reads the log of one container attempt, from its oldest rotated file to the end of its current
+/// file. It continues across rotations.
 final class LogFileReader {
   /// The current file, which is not a link.
   private let path: String
@@ -44,7 +44,7 @@ final class LogFileReader {
     return files
   }
 
-  // MARK: - The last lines
+  // MARK: - Tail
 
   private func seek(before lines: Int) throws(Errno) {
     var missing = lines
@@ -58,12 +58,12 @@ final class LogFileReader {
     }
   }
 
-  /// Where the last `lines` lines begin; what the file lacks of them stays in `lines`.
+  /// Returns the offset of the last `lines` lines, and subtracts the lines found from `lines`.
   private static func tailOffset(of lines: inout Int, in log: OpenLog) throws(Errno) -> UInt64 {
     let size = try log.descriptor.status().size
     if lines == 0 { return size }
     var end = size
-    // The last line's own end begins no line.
+    // The newline that ends the last line does not start a line.
     var newlines = -1
     while end > 0 {
       let begin = end > UInt64(readBytes) ? end - UInt64(readBytes) : 0

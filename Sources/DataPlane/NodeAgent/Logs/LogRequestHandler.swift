@@ -6,15 +6,15 @@ import Linux
 import NodeAgentCore
 import Transport
 
-/// Knows the pods of a node.
+/// Looks up the log information of a node's pods.
 protocol PodLogLocator {
   func logInfo(namespace: String, name: String) -> PodLogInfo?
   func logInfo(uid: String) -> PodLogInfo?
 }
 
-/// Answers requests for the logs of containers, and feeds those who follow one.
+/// Handles requests for container logs, and streams new output to clients that follow a log.
 ///
-/// On the loop's thread only.
+/// Use it only on the loop's thread.
 final class LogRequestHandler {
   private let server: HTTPServer
   private let logger: Logger
@@ -22,7 +22,7 @@ final class LogRequestHandler {
   private let locator: any PodLogLocator
   private var watch: DirectoryWatchSource?
   private var streams: [HTTPStreamID: LogStream] = [:]
-  /// Streams by the folder that their log is in.
+  /// The streams, by the watch on their log's directory.
   private var streamsByWatch: [DirectoryWatchSource.Token: Set<HTTPStreamID>] = [:]
 
   init(
@@ -45,9 +45,9 @@ final class LogRequestHandler {
     streams = [:]
   }
 
-  // MARK: - Followers
+  // MARK: - Streaming
 
-  /// Somebody's record changed: containers may have ended.
+  /// Call this when a pod's observed state has changed, because containers may have exited.
   func observedStateChanged() {
     for id in streams.keys.sorted(by: Self.isOrderedBefore) { sendAvailable(id) }
   }
@@ -96,7 +96,7 @@ final class LogRequestHandler {
     do throws(Errno) {
       try watch?.remove(token)
     } catch {
-      // The folder went with its pod, and the watch with it.
+      // The directory was removed with its pod, which also removed the watch.
       logger.debug(
         "the container log directory was removed", ["path": stream.path, "error": error])
     }
@@ -132,7 +132,7 @@ final class LogRequestHandler {
     if stream.sink == nil { removeStream(id) } else { sendAvailable(id) }
   }
 
-  /// Sends the answer's head; returns nil where the client is gone.
+  /// Sends the response headers. Returns nil if the client has disconnected.
   private func startResponse(_ request: HTTPRequest, on id: HTTPStreamID) -> (any LogSink)? {
     guard let codec = WebSocketLogCodec(request.fields, sha1: { Digest.hash($0, .sha1) }) else {
       server.sendHead(.ok, ["content-type": "text/plain"], on: id)

@@ -3,12 +3,12 @@ import HTTP
 import NodeAgentCore
 import Transport
 
-/// The way by which a log reaches its client. On the loop's thread only.
+/// The transport that sends a log to a client. Use it only on the loop's thread.
 protocol LogSink {
   var isCongested: Bool { get }
   func send(_ part: Bytes)
   func end()
-  /// Ends it so that the client sees that the log is cut short.
+  /// Aborts the stream, so that the client detects that the log is incomplete.
   func abort()
 }
 

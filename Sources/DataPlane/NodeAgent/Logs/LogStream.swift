@@ -3,15 +3,15 @@ import EventLoop
 import Linux
 import NodeAgentCore
 
-/// One client's way through one log.
+/// The state of one client's read of one log.
 final class LogStream {
   private let source: Source
   private let follow: Bool
   private var reader: LogFileReader?
   private var lines: CRILogDecoder
-  /// Of the folder that the log is in, where it is followed.
+  /// The watch on the log's directory, if the client follows the log.
   var watch: DirectoryWatchSource.Token?
-  /// Nil until the request has been answered.
+  /// Nil until the response headers have been sent.
   var sink: (any LogSink)?
 
   /// The log of one attempt.
@@ -24,7 +24,7 @@ final class LogStream {
 
   enum Next {
     case bytes(Bytes)
-    /// Nothing now; more may come.
+    /// No data is available now, but more may be written.
     case pending
     case end
     case failed(Errno)
@@ -41,9 +41,9 @@ final class LogStream {
 
   func close() { reader = nil }
 
-  /// The next part of the answer.
+  /// Returns the next part of the response.
   func next(_ locator: any PodLogLocator) -> Next {
-    // The question first: what is written before a container's end is then read.
+    // Check the state before reading, so that all output of an exited container is read.
     let isRunning =
       follow
       && locator.logInfo(uid: source.uid)?

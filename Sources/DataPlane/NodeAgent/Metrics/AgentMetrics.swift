@@ -5,7 +5,7 @@ import Linux
 import NodeAgentCore
 import Transport
 
-/// Counts what the agent itself does, for `/metrics`. It is used on the loop's thread only.
+/// The agent's own metrics, served at `/metrics`. Use it only on the loop's thread.
 final class AgentMetrics {
   private let host: CoreHost<AgentCore>
   private let registry = MetricsRegistry()
@@ -13,9 +13,9 @@ final class AgentMetrics {
   private let runningPods: Gauge
   private let runningContainers: Gauge
   private let startDurations: Histogram
-  /// Holds the time at which each pod arrived whose containers have not all been started yet.
+  /// When each pod was first seen, for the pods whose containers have not all started yet.
   private var firstSeenTimes: [String: Instant] = [:]
-  /// The records of these starting pods have changed since the core's last step.
+  /// The starting pods whose observed state has changed since the core's last step.
   private var changedPods: Set<String> = []
 
   private static let startSecondsBounds = [0.05, 0.1, 0.25, 0.5, 1, 2, 5, 10, 30, 60, 300, 1800]
@@ -93,7 +93,7 @@ final class AgentMetrics {
     if firstSeenTimes[uid] != nil { changedPods.insert(uid) }
   }
 
-  /// Call it after each step of the core, which then knows the changed records.
+  /// Call this after each step of the core, which has then processed the changed states.
   func coreDidStep() {
     for uid in exchange(&changedPods, with: []) where host.core.hasStarted(uid) {
       guard let firstSeen = firstSeenTimes.removeValue(forKey: uid) else { continue }

@@ -1,8 +1,8 @@
 import EventLoop
 import Linux
 
-/// Reads something slow on a thread of its own. All who ask meanwhile share the one result, so no
-/// number of requests makes work pile up. It is used on the loop's thread only.
+/// Runs a slow read on its own thread. Concurrent callers share one result, so requests cannot pile
+/// up work. Use it only on the loop's thread.
 final class CoalescingReader<Value: Sendable> {
   private let loop: EventLoop
   private let worker: WorkerPool

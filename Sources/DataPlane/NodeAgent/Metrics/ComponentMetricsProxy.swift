@@ -6,7 +6,7 @@ import Transport
 /// Fetches the metrics of the other components on the agent's host.
 ///
 /// In a multi-host cluster they listen only on loopback, because they require no credentials. A
-/// monitor on another host reads them through the agent, which does.
+/// remote monitor reads them through the agent, which authenticates it.
 struct ComponentMetricsProxy {
   private let client: HTTPClient
   /// In a single-host cluster, the proxy and the DNS server listen on the node's address.
@@ -17,7 +17,7 @@ struct ComponentMetricsProxy {
     case proxy, dns, scheduler
     case controllerManager = "controller-manager"
 
-    /// This is the default of the component's `--metrics-address`.
+    /// The default port of the component's `--metrics-address`.
     fileprivate var port: UInt16 {
       switch self {
       case .proxy: 10_249

@@ -3,7 +3,8 @@ import Linux
 import NodeAgentCore
 
 extension NodeStats {
-  /// Reads the kernel's counters, on any thread. A container that has just ended is left out.
+  /// Reads the kernel's counters. It can run on any thread. Containers that have just exited are
+  /// omitted.
   static func read(_ pods: [RunningPod], podsDirectory: String) throws(Errno) -> NodeStats {
     let home = try ParentCgroup.discover()
     let sample = try UsageSample.read(pods.flatMap(\.containers), podsDirectory: podsDirectory)

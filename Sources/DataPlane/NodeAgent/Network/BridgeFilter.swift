@@ -2,10 +2,11 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// Sees to it that the host's rules are shown the packets between pods on a CNI plugin's bridge.
+/// Makes netfilter rules apply to the packets between pods on a CNI plugin's bridge.
 ///
-/// Else an endpoint's answer never gets its Service's address back, and no network policy holds
-/// between two such pods. The switches need br_netfilter, and each namespace has its own.
+/// Otherwise, the reply of an endpoint is not translated back to the Service address, and network
+/// policies are not enforced between such pods. The sysctls require br_netfilter, and are per
+/// network namespace.
 final class BridgeFilter: Sendable {
   private let isNeeded = Guarded(false)
 
@@ -13,10 +14,10 @@ final class BridgeFilter: Sendable {
     "/proc/sys/net/bridge/bridge-nf-call-\($0)"
   }
 
-  /// Pods are on a bridge, and the kernel has no such switches.
+  /// Whether pods use a bridge, but the kernel does not have the sysctls.
   var isUnavailable: Bool { isNeeded.with { $0 } && !Self.sysctlPaths.allSatisfy(Files.exists) }
 
-  /// Takes the chain by which a pod is connected.
+  /// Enables the filter if a pod's CNI chain uses the `bridge` plugin.
   func enableIfNeeded(_ chain: CNIChain?) throws(HostFailure) {
     guard chain?.plugins.contains(where: { $0.type == "bridge" }) == true else { return }
     isNeeded.with { $0 = true }

@@ -7,14 +7,15 @@ struct CNIPlugins {
   let chain: CNIChain
   /// The pod; nil for STATUS and GC.
   var attachment: PodAttachment?
-  /// The pod's network namespace; nil where it is gone.
+  /// The pod's network namespace, or nil if it no longer exists.
   var namespace: String?
 
   private static let timeout = Duration.seconds(60)
   private static let statusTimeout = Duration.seconds(5)
 
-  /// Reads the node's chain; nil where it routes by itself. The folder is read for each pod,
-  /// because a network's add-on usually writes its file while the node runs.
+  /// Reads the node's CNI chain. Returns nil if the node uses the built-in network. The directory
+  /// is read for each pod, because a network add-on usually writes its file while the node is
+  /// running.
   static func configuredChain(
     _ settings: NetworkSettings, for pod: SandboxSpec? = nil
   ) throws(HostFailure) -> CNIChain? {
@@ -53,14 +54,14 @@ struct CNIPlugins {
     return result
   }
 
-  /// Calls DEL; `result` is nil where ADD never succeeded.
+  /// Calls DEL. `result` is nil if ADD never succeeded.
   func delete(_ result: NetworkResult?) throws(HostFailure) {
     for plugin in chain.plugins.reversed() {
       do {
         _ = try call(plugin, .delete, input: plugin.input(previous: result))
       } catch {
-        // A configuration that failed ADD mostly fails DEL too. Insisting on it would keep the pod
-        // from a mended configuration, and from being deleted.
+        // A configuration that failed ADD usually fails DEL too. Requiring success would prevent
+        // the pod from using a fixed configuration, and from being deleted.
         guard result == nil else { throw error }
       }
     }

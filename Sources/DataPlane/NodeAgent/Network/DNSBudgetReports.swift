@@ -2,8 +2,8 @@ public import Base
 public import Linux
 import NodeAgentCore
 
-/// The files by which a node's DNS server names the pods whose queries have exceeded their
-/// namespace's budget. The agent turns each into an Event, because that server has no API client.
+/// The files in which a node's DNS server reports the pods whose queries exceeded their namespace's
+/// budget. The agent converts each to an Event, because the DNS server has no API client.
 public struct DNSBudgetReports: Sendable {
   private let directory: String
 

@@ -3,15 +3,16 @@ import Linux
 import Netlink
 import NodeAgentCore
 
-// Short forms of the requests that the pod network makes in several places.
+// Shorthands for kernel requests that the pod network uses in several places.
 
 extension NetlinkSocket {
-  /// Opens a socket for the links and routes of a pinned network namespace.
+  /// Opens a route netlink socket in the network namespace that is mounted at `namespace`.
   static func routes(in namespace: String) throws(Errno) -> NetlinkSocket {
     try Namespaces.within(network: namespace) { () throws(Errno) in try NetlinkSocket(.route) }
   }
 
-  /// Changes a link or route of the host. The error `expected` says that it was so already.
+  /// Changes a link or route of the host. Ignores the error `expected`, which means that the change
+  /// is already in effect.
   static func change(_ request: NetlinkMessage, ignoring expected: Errno) throws(Errno) {
     var kernel = try NetlinkSocket(.route)
     try ignoringErrno(expected) { () throws(Errno) in try kernel.perform([request]) }
@@ -19,7 +20,7 @@ extension NetlinkSocket {
 }
 
 extension Files {
-  /// Sets a switch under /proc/sys.
+  /// Sets a sysctl under /proc/sys to 1.
   static func enableSysctl(_ path: String) throws(Errno) { try open(path, .write).write("1") }
 }
 

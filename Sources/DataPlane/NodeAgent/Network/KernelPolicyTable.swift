@@ -3,10 +3,10 @@ import Linux
 import Netlink
 import NodeNetworkCore
 
-/// Carries out a `PolicyCore`'s orders on this node's nftables table of one family.
+/// Applies a `PolicyCore`'s commands to this node's nftables table for one IP family.
 ///
-/// A mark in the node's folder stands for as long as the table may. So a node that has never had a
-/// policy does not touch nftables, and one that has been rebooted knows that it had some.
+/// A marker file in the node's directory exists whenever the table may exist. So a node that never
+/// had a policy does not use nftables, and a rebooted node knows that it had policies.
 final class KernelPolicyTable {
   let family: IPFamily
   private let name: String
@@ -28,7 +28,7 @@ final class KernelPolicyTable {
 
   var mayHaveTable: Bool { Files.exists(markerPath) }
 
-  /// Whether the kernel has the table. The mark outlives a reboot, but the table does not.
+  /// Whether the kernel has the table. The marker file survives a reboot, but the table does not.
   var hasTable: Bool {
     mayHaveTable && (try? NFTable(name: name, family: family).exists()) != false
   }

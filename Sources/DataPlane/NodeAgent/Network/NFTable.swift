@@ -3,7 +3,7 @@ import Linux
 import Netlink
 import NodeAgentCore
 
-/// One of our tables in the host's nftables. The program `nft` is started only to change it.
+/// One of Keelson's nftables tables on the host. The `nft` program is run only to change it.
 struct NFTable {
   let name: String
   let family: IPFamily

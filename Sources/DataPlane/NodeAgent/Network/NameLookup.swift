@@ -4,14 +4,14 @@ import EventLoop
 import Linux
 import NodeNetworkCore
 
-/// Looks a name up by a pod's `hosts` and `resolv.conf`, as resolv.conf(5) tells of the C library.
-/// It blocks its thread, which must be in the pod's network.
+/// Resolves a name with a pod's `hosts` and `resolv.conf`, like the C library (resolv.conf(5)). It
+/// blocks, and the calling thread must be in the pod's network namespace.
 struct NameLookup {
   let sandbox: PodSandbox
   let family: IPFamily
 
   private static let timeout = Duration.seconds(1)
-  /// The pod can write both files.
+  /// A size limit, because the pod can write both files.
   private static let fileBytesMax = 1 << 20
 
   func resolve(_ name: String) throws(Errno) -> NetworkProbe.Response {

@@ -4,11 +4,12 @@ import Netlink
 import NodeAgentCore
 import NodeNetworkCore
 
-/// Answers a `NetworkProbe` in the network of the node or of one pod. It blocks for some seconds.
+/// Runs a `NetworkProbe` query in the network namespace of the node or a pod. It may block for
+/// seconds.
 struct NetworkInspector: Sendable {
-  /// It is nil for the node itself.
+  /// Nil for the node itself.
   let pod: PodDirectory?
-  /// It is nil where the pod shares the node's network.
+  /// Nil if the pod uses the host network.
   let namespace: String?
   let enforcesPolicies: Bool
 
@@ -37,7 +38,7 @@ struct NetworkInspector: Sendable {
         failure: enforcesPolicies ? nil : "the node agent runs with --policy=off")
     case .rule(let frontend, let endpoints):
       return NetworkProbe.Response(try missingEndpoints(endpoints, of: frontend).map(\.description))
-    // Connecting a datagram socket looks the route up, and sends nothing.
+    // Connecting a datagram socket looks up the route without sending anything.
     case .route(let address):
       _ = try DatagramSocket.connect(to: SocketAddress(SocketHost(address), port: 9))
     case .forwarding(let family):

@@ -4,25 +4,27 @@ import Netlink
 import NodeAgentCore
 import NodeNetworkCore
 
-/// The node's own pod network: it makes the host a router and gives each pod a link, and an
-/// address of each family.
+/// The built-in pod network. It configures the host as a router, and gives each pod a veth link and
+/// one address of each family.
 ///
-/// The host's routing table says which addresses are taken. A pod claims one by adding its route,
-/// which fails if any pod of any node has it, and the route ends with the pod's link. So no crash
-/// leaks an address or hands it out twice. The node's folder `network` holds only:
+/// The host's routing table records which addresses are allocated. A pod claims an address by
+/// adding its route, which fails if any pod of any node has it, and the route is removed with the
+/// pod's link. So a crash never leaks an address or allocates it twice. The node's `network`
+/// directory contains only:
 ///
 ///     keelson-node-…   a `NodeRouting` for each range that the node has used
-///     last-address     where the search for a free address goes on; `last-address-v6` for IPv6
+///     last-address     where the search for a free address resumes; `last-address-v6` for IPv6
 final class NodeRouter: Sendable {
-  /// There is one for each family.
+  /// One for each IP family.
   private let routings: [NodeRouting]
   /// With WireGuard and CNI plugins, the tables that drop unencrypted pod traffic.
   private let pluginRoutings: [NodeRouting]
   private let settings: NetworkSettings
   private let directory: String
-  /// This process has prepared the host for these. Its lock also guards the folder's files.
+  /// The routings for which this process has prepared the host. The lock also guards the
+  /// directory's files.
   private let prepared = Guarded<Set<NodeRouting>>([])
-  /// The connected pods by their links' names. Its lock keeps a repair apart from a removal.
+  /// The connected pods, by link name. The lock serializes repairs and removals.
   private let connected = Guarded<[String: (link: PodLink, addresses: [IPAddress])]>([:])
 
   private static let lastAddressName = "last-address"
@@ -123,14 +125,15 @@ final class NodeRouter: Sendable {
 
   func disconnect(_ link: PodLink) throws(HostFailure) {
     connected.with { $0[link.name] = nil }
-    // The ports go first, so that they never lead to an address that another pod may take.
+    // Close the ports first, so that they never forward to an address that another pod may get.
     try PodHostPorts(link: link).close()
     try trying(to: "remove the veth pair \(link.name)") { () throws(Errno) in
       try NetlinkSocket.change(NetworkLink.delete(named: link.name), ignoring: .noDevice)
     }
   }
 
-  /// Forwarding stays on, because others on the host may have come to rely on it.
+  /// Removes the node's tables and routes. IP forwarding stays on, because other software may rely
+  /// on it.
   func removeAll() throws(HostFailure) {
     guard Files.exists(directory) else { return }
     let names = try trying(to: "list \(directory)") { () throws(Errno) in try Files.list(directory)
@@ -150,10 +153,12 @@ final class NodeRouter: Sendable {
   private func prepareHost(for routing: NodeRouting) throws(HostFailure) {
     try prepared.with { prepared throws(HostFailure) in
       let table = NFTable(routing)
-      // Asked first: a kernel without nftables must fail before anything is left to remove.
+      // Check this first, so that a kernel without nftables fails before anything needs cleaning
+      // up.
       if try table.exists(), prepared.contains(routing) { return }
       let isForPlugins = pluginRoutings.contains(routing)
-      // The pods' routes would cut the host off from such a network. A plugin's bridge is one.
+      // The pod routes would make an overlapping host network unreachable. A CNI plugin's own
+      // bridge is expected to overlap.
       if !isForPlugins,
         let network = try hostNetworks(routing.range.family).first(where: routing.range.overlaps)
       {
@@ -183,8 +188,8 @@ final class NodeRouter: Sendable {
     }
   }
 
-  /// A pod's packets must fit both the way out and the way to other nodes. Larger ones would depend
-  /// on ICMP, which many networks drop.
+  /// Returns an MTU that fits both the default route and the path to other nodes. Larger packets
+  /// would depend on ICMP, which many networks drop.
   private func podMTU() throws(Errno) -> UInt32 {
     if let mtu = settings.podMTU { return mtu }
     var kernel = try NetlinkSocket(.route)
@@ -221,7 +226,7 @@ extension NFTable {
 }
 
 extension NodeRouting {
-  /// Without this route, packets for a pod that is gone would leave by the default gateway.
+  /// Without this route, packets for a deleted pod would be sent to the default gateway.
   fileprivate var unreachable: NetworkRoute {
     var route = NetworkRoute(to: range)
     route.kind = .unreachable

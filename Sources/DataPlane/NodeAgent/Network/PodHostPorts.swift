@@ -3,7 +3,7 @@ import Linux
 import Netlink
 import NodeAgentCore
 
-/// Opens and closes the host ports of one pod. A pod without any costs nothing here.
+/// Opens and closes the host ports of one pod. Does nothing for a pod without host ports.
 struct PodHostPorts {
   let link: PodLink
 
@@ -24,8 +24,8 @@ struct PodHostPorts {
     try clearConntrack()
   }
 
-  /// Rules see only a flow's first packet. A UDP or SCTP client that keeps sending from one port
-  /// would else never reach the new pod.
+  /// Clears conntrack entries, because NAT rules apply only to a flow's first packet. Otherwise a
+  /// UDP or SCTP client that keeps its source port would never reach the new pod.
   private func clearConntrack() throws(HostFailure) {
     let ports = link.ports.filter { $0.transport != .tcp }
     guard !ports.isEmpty else { return }

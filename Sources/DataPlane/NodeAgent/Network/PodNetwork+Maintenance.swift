@@ -10,7 +10,7 @@ extension PodNetwork {
     var warnings: [PodEventRecord] = []
   }
 
-  /// The directory whose lock keeps GC (exclusive) apart from ADD and DEL (shared). The nodes of
+  /// The directory whose lock serializes GC (exclusive) with ADD and DEL (shared). The nodes of
   /// `keelson up` share one, because plugins store the state of all these nodes in one place.
   var lockDirectory: String {
     let parent = Files.directory(of: nodePath)

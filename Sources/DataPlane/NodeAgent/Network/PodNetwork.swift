@@ -2,13 +2,13 @@ import Base
 import Linux
 public import NodeAgentCore
 
-/// Joins the pods of one node to the network, by the node's own routes or by CNI plugins.
+/// Connects the pods of one node to the network, with the built-in routing or with CNI plugins.
 ///
-/// Two files in the pod's sandbox make that safe against a crash at any moment. `attachment` is
-/// written before the host is changed, and `result` when all is done. An attachment without a
-/// result, or of an earlier sandbox, is undone and made again.
+/// Two files in the pod's sandbox directory make this crash-safe. `attachment` is written before
+/// the host is changed, and `result` afterwards. An attachment that has no result, or belongs to an
+/// earlier sandbox, is undone and recreated.
 ///
-/// All calls block. They may run for several pods at once, but only one for each pod.
+/// All calls block. Calls for different pods may run concurrently, but calls for one pod must not.
 public final class PodNetwork: Sendable {
   let settings: NetworkSettings
   let nodePath: String
@@ -23,13 +23,13 @@ public final class PodNetwork: Sendable {
     resolvers = ResolverLinks(nodeDirectory: nodeDirectory)
   }
 
-  /// Connects the pod and completes its sandbox. It answers the pod's addresses, which stay the
-  /// same as long as the sandbox stands; a pod on the host's network has none.
+  /// Connects the pod and completes its sandbox. Returns the pod's addresses, which do not change
+  /// while the sandbox exists. A host-network pod has none.
   func attach(
     _ pod: PodDirectory, _ spec: SandboxSpec, in sandbox: Sandbox
   ) throws(HostFailure) -> [String] {
     let podSandbox = PodSandbox(pod)
-    // A pod that runs already is not judged by settings that came later.
+    // A pod that is already running is not validated against newer settings.
     if !podSandbox.isCompleted, let failure = settings.admissionFailure(of: spec) {
       throw HostFailure(failure.message)
     }
@@ -49,7 +49,7 @@ public final class PodNetwork: Sendable {
     return addresses
   }
 
-  /// Returns the network namespace of a connected pod. It is nil after a reboot.
+  /// Returns the network namespace of a connected pod, or nil after a reboot.
   static func namespace(of pod: PodDirectory) throws(HostFailure) -> String? {
     let sandbox = PodSandbox(pod)
     guard let attachment = try sandbox.attachment() else { return nil }
@@ -63,7 +63,7 @@ public final class PodNetwork: Sendable {
     return !attachment.sandboxID.hasSuffix(boot.filter(\.isHexDigit))
   }
 
-  /// Returns the addresses of a pod that is connected. A damaged record counts as none.
+  /// Returns the addresses of a connected pod, or none if its result file is corrupt.
   static func addresses(of pod: PodDirectory) -> [String] {
     do {
       let path = PodSandbox(pod).resultPath
@@ -88,13 +88,13 @@ public final class PodNetwork: Sendable {
     DNSBudgetReports(in: nodePath + "/dns").drain(resolvers: resolvers)
   }
 
-  /// Undoes whatever was done for the pod, by its records alone.
+  /// Disconnects the pod, using only its state files.
   public func detach(_ pod: PodDirectory) throws(HostFailure) {
     let podSandbox = PodSandbox(pod)
     let result = try SmallFile.read(at: podSandbox.resultPath, as: NetworkResult.init(decoding:))
     try resolvers.remove(addresses: result?.addresses ?? [])
-    // From here on `attach` must not take the pod for connected, but a repeated DEL still wants the
-    // result.
+    // After the rename, `attach` no longer treats the pod as connected, but a repeated DEL can
+    // still read the result.
     try trying(to: "rename \(podSandbox.resultPath)") { () throws(Errno) in
       guard Files.exists(podSandbox.resultPath) else { return }
       try Files.rename(podSandbox.resultPath, to: podSandbox.previousResultPath)
@@ -104,13 +104,14 @@ public final class PodNetwork: Sendable {
     try SmallFile.remove(at: podSandbox.attachmentPath)
   }
 
-  /// Puts back the tables that somebody has removed. It may run beside any other call.
+  /// Restores tables and routes that other software has removed. It may run concurrently with any
+  /// other call.
   func repair() throws(HostFailure) {
     try bridgeFilter.repair()
     try router.repair()
   }
 
-  /// Removes the node's own tables and routes, by its records alone.
+  /// Removes the node's tables and routes, using only its state files.
   public func removeAll() throws(HostFailure) { try router.removeAll() }
 
   private func undo(_ attachment: PodAttachment, in podSandbox: PodSandbox) throws(HostFailure) {
@@ -126,7 +127,7 @@ public final class PodNetwork: Sendable {
     }
   }
 
-  /// Finds the addresses of a pod that is connected already, and restores rules that it has lost.
+  /// Returns the addresses of an already connected pod, and restores any missing rules.
   private func resume(_ podSandbox: PodSandbox, sandboxID: String, namespace: String)
     throws(HostFailure) -> [String]?
   {
@@ -141,11 +142,11 @@ public final class PodNetwork: Sendable {
       try router.protectPluginPods()
     }
     try bridgeFilter.enableIfNeeded(attachment.chain)
-    // Earlier releases made links that the DNS server cannot follow.
+    // Earlier releases created links that the DNS server cannot follow.
     if let address = result.addresses.first.flatMap({ IPAddress($0) }),
       resolvers.pod(at: address) != attachment.pod
     {
-      // The pod runs without them too, as it must on a full disk.
+      // The links are optional, because the pod must keep running on a full disk.
       try? resolvers.add(podSandbox, of: attachment.pod, addresses: result.addresses)
     }
     return result.addresses
@@ -159,12 +160,12 @@ public final class PodNetwork: Sendable {
     try detach(pod)
     let chain = try CNIPlugins.configuredChain(settings, for: spec)
     let attachment = PodAttachment(spec, sandboxID: sandboxID, chain: chain)
-    // `detach` could not tell which link the pod has.
+    // With a corrupt attachment file, `detach` could not determine the pod's link.
     if isCorrupt { try undo(attachment, in: podSandbox) }
     let result: NetworkResult
     if let chain {
       try router.protectPluginPods()
-      // Plugins keep their addresses on disk, so their DEL is owed even after a loss of power.
+      // Plugins store their addresses on disk, so DEL must be called even after a power failure.
       try trying(to: "write \(podSandbox.attachmentPath)") { () throws(Errno) in
         try Files.replace(podSandbox.attachmentPath, with: attachment.encoded)
         try Files.syncDirectory(pod.path)

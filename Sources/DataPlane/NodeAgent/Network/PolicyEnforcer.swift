@@ -5,8 +5,9 @@ import NodeAgentCore
 import NodeNetworkCore
 import StoreClient
 
-/// Runs a `PolicyCore` beside the agent's core, and holds a pod's address back from that until the
-/// pod's network policies are in the kernel. Every verb is for the loop's thread.
+/// Runs a `PolicyCore` alongside the agent's core. It withholds a pod's addresses from the agent's
+/// core until the pod's network policies are in the kernel. All methods must be called on the
+/// loop's thread.
 final class PolicyEnforcer {
   private let host: CoreHost<PolicyCore>
   private let storeCaller: StoreCaller
@@ -19,7 +20,7 @@ final class PolicyEnforcer {
   private var isSaving = false
   /// The latest contents of the disk cache that have not been saved yet.
   private var unsaved: Bytes??
-  /// These orders wait until so many saves have finished.
+  /// Commands that are delayed until the given number of cache saves have finished.
   private var delayed: (orders: [IPFamily: PolicyCore.Command], saves: Int)?
 
   static func cachePath(in nodeDirectory: String) -> String { nodeDirectory + "/network-policies" }
@@ -39,7 +40,7 @@ final class PolicyEnforcer {
     host.setEffectHandler { [weak self] in self?.perform($0) }
   }
 
-  /// Takes the pods that an earlier life has left, each with the addresses that it has.
+  /// Starts with the pods recovered from the previous agent, and their addresses.
   func start(with pods: [(pod: StoredPod, addresses: [String])]) {
     for (pod, addresses) in pods {
       host.enqueue(.podUpdated(uid: pod.uid, pod.spec.value))
@@ -51,7 +52,7 @@ final class PolicyEnforcer {
     host.enqueue(.cached((try? Files.read(cachePath)) ?? Bytes()))
   }
 
-  /// Learns of the node's pods from what the agent has done for them.
+  /// Tracks the node's pods by observing the effects of the agent's core.
   func observe(_ effect: AgentCore.Effect) {
     if case .runtime(.saveSpec(let uid, let spec)) = effect {
       host.enqueue(.podUpdated(uid: uid, spec.value))
@@ -62,14 +63,14 @@ final class PolicyEnforcer {
     }
   }
 
-  /// Runs `body` once the pod may start, or with the reason why it may not.
+  /// Calls `body` with nil once the pod may start, or with the reason why it may not.
   func admit(_ uid: String, at addresses: [String], then body: @escaping (HostFailure?) -> Void) {
     guard !addresses.isEmpty else { return body(nil) }
     pendingAdmissions[uid] = body
     host.enqueue(.attached(uid: uid, addresses.compactMap { IPAddress($0) }))
   }
 
-  /// The table stays, so the policies go on holding.
+  /// The table is left in place, so the policies stay enforced.
   func close() {
     host.close()
     storeCaller.close()
@@ -125,7 +126,8 @@ final class PolicyEnforcer {
       }
       return nil
     } catch {
-      // The old cache may allow too much. An empty one is corrupt, so that no pod starts with it.
+      // The old cache may allow too much. An empty file counts as corrupt, so no pod starts with
+      // it.
       try? Files.open(path, [.write, .create, .truncate], mode: 0o600).sync()
       return error
     }

@@ -5,9 +5,9 @@ import NodeAgentCore
 
 /// Connects a pod to private subnets.
 ///
-/// Each subnet is a bridge in a network namespace of its own, so it changes no route of the host.
-/// Every connected pod mounts that namespace in its sandbox, and the kernel removes it with the
-/// last mount. A port is named after its address, so the kernel also refuses duplicates.
+/// Each subnet is a bridge in its own network namespace, so it changes no route of the host. Every
+/// connected pod mounts that namespace in its sandbox, and the kernel removes it with the last
+/// mount. A port is named after its address, so the kernel also rejects duplicates.
 struct PrivateSubnets {
   let pod: PodDirectory
 

@@ -14,7 +14,7 @@ public final class ProbePods: Sendable {
 
   public static let port: UInt16 = 10_260
   private static let linkNames = ["server", "client"].map { PodLink.namePrefix + "-" + $0 }
-  /// The response is larger than a jumbo frame, so that it shows a wrong MTU.
+  /// The response is larger than a jumbo frame, so that it reveals a wrong MTU.
   private static let paddingBytes = 10_000
 
   public static func serverAddress(in range: IPRange) -> IPAddress { range.first }

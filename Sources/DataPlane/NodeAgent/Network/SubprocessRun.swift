@@ -2,20 +2,20 @@ public import Base
 public import Linux
 public import NodeAgentCore
 
-/// A short program that was run to its end, while the calling thread waited.
+/// The result of running a short-lived program synchronously.
 public struct SubprocessRun {
   public let exit: ProcessExit
   public let output: Bytes
   public let errors: Bytes
 
-  /// The agent's own PATH may lack the folders of the administrator's programs.
+  /// The search path, extended with the `sbin` directories, which the agent's PATH may lack.
   public static let searchPath =
     (Machine.environmentValue("PATH") ?? "") + ":/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin"
-  /// Each stream is cut off after this.
+  /// Each output stream is truncated to this size.
   public static let outputBytesMax = 1 << 20
   private static let errorSummaryLengthMax = 300
 
-  /// Runs the program. After `timeout` it is killed with all that it has started.
+  /// Runs the program. After `timeout`, its whole process group is killed.
   public init(_ program: ProcessSpecification, input: Bytes, timeout: Duration) throws(HostFailure)
   {
     var streams = try trying(to: "create pipes") { () throws(Errno) in try Streams(input: input) }
@@ -40,15 +40,16 @@ public struct SubprocessRun {
 
   public var hasSucceeded: Bool { exit == .exited(code: 0) }
 
-  /// The first line of its errors, or else its exit code.
+  /// The first line of standard error, or else the exit code.
   public var errorSummary: String {
     errors.text.prefix(Self.errorSummaryLengthMax).split(byte: "\n").first.map(String.init)
       ?? "exit code \(exit.shellCode)"
   }
 }
 
-/// A child's three pipes. Its ends stay open here too, so that writing raises no SIGPIPE, and only
-/// its exit counts as its end: a daemon that it leaves behind may hold the pipes for ever.
+/// The three standard pipes of a child process. The child's ends stay open here too, so that
+/// writing never raises SIGPIPE. Completion is detected by the child's exit, because a daemon that
+/// it starts may keep the pipes open forever.
 private struct Streams: ~Copyable {
   private let inputReader: FileDescriptor
   private var inputWriter: FileDescriptor?
@@ -73,7 +74,7 @@ private struct Streams: ~Copyable {
     [inputReader.rawValue, output.pipe.writer.rawValue, errors.pipe.writer.rawValue]
   }
 
-  /// Answers false where the deadline came first.
+  /// Transfers input and output until the child exits. Returns false if the deadline expires first.
   mutating func transfer(untilExitOf child: Process, deadline: Instant) throws(Errno) -> Bool {
     let (streamTag, exitTag): (UInt64, UInt64) = (0, 1)
     let process = try ProcessDescriptor(pid: child.pid)
@@ -115,7 +116,7 @@ private struct Sink: ~Copyable {
     self.pipe = pipe
   }
 
-  /// One read empties the pipe, which holds less than is asked for.
+  /// A single read empties the pipe, whose capacity is less than the requested size.
   mutating func drain() throws(Errno) {
     do {
       let part = try pipe.reader.read(SubprocessRun.outputBytesMax)

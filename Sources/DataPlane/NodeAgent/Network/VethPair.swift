@@ -3,13 +3,13 @@ import Linux
 import Netlink
 import NodeAgentCore
 
-/// A `PodLink` as it is set up in the kernel.
+/// Configures a `PodLink` in the kernel.
 struct VethPair {
   private let hostIndex: UInt32
   private let namespace: String
   private let podInterface: String
 
-  /// Makes the pair and brings the host's end up.
+  /// Creates the veth pair and brings up the host's end.
   init(_ link: PodLink, families: [IPFamily], mtu: UInt32, namespace: String) throws(Errno) {
     var kernel = try NetlinkSocket(.route)
     let peerNamespace = try Files.open(namespace, .read)
@@ -33,7 +33,8 @@ struct VethPair {
     try kernel.perform(gateways + [NetworkLink.setUp(index: hostIndex)])
   }
 
-  /// Routes to the pod the first of the addresses that has no route yet; nil where all have one.
+  /// Adds a route to the pod for the first address that has no route yet. Returns nil if all are in
+  /// use.
   func routeFirstFree(of addresses: some Sequence<IPAddress>) throws(Errno) -> IPAddress? {
     var kernel = try NetlinkSocket(.route)
     for address in addresses {

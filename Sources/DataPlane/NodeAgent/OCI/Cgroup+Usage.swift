@@ -2,7 +2,7 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// Each reading is nil where the group does not exist, or lacks a controller that counts.
+/// Usage statistics. Each is nil if the cgroup does not exist or lacks a required controller.
 extension Cgroup {
   var counters: UsageSample.Counters? {
     guard let cpuTime, let memoryBytes else { return nil }
@@ -29,7 +29,7 @@ extension Cgroup {
     result.memoryBytes = memoryBytes
     result.anonymousBytes = memory(select(v1: "total_rss", v2: "anon"))
     result.cacheBytes = memory(select(v1: "total_cache", v2: "file"))
-    // Version 1 tells the lack of a limit by a number near the largest.
+    // cgroup v1 represents "no limit" as a number close to the maximum.
     if let limit = values.memoryBytes, limit < 1 << 62 { result.memoryLimitBytes = limit }
     result.outOfMemoryKills = Int64(outOfMemoryKills)
     result.swapBytes =

@@ -2,23 +2,25 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// One control group, which has a folder in each hierarchy.
+/// A cgroup, which has a directory in each hierarchy.
 struct Cgroup: Sendable {
   let version: CgroupVersion
   let directories: [String]
-  /// The folders that hold the files of the controllers `memory`, `cpu`, `cpuacct` and `pids`.
+  /// The directories that contain the files of the `memory`, `cpu`, `cpuacct` and `pids`
+  /// controllers.
   let controllerDirectories: [String: String]
-  /// This is the group's path from the root of a hierarchy.
+  /// The cgroup's path, relative to the root of a hierarchy.
   var name = ""
 
-  /// How long killed processes may take to leave.
+  /// How long to wait for killed processes to exit.
   private static let killTimeout = Duration.seconds(5)
 
-  /// A process joins the group by writing to each of these.
+  /// The files to which a process writes to join the cgroup.
   var processFiles: [String] { directories.map { $0 + "/cgroup.procs" } }
 
-  /// The like for a process of one thread, in the hierarchies that have the group. Moving a thread,
-  /// as version 1 can, takes no lock that every fork of the host waits for.
+  /// The files to which a single-threaded process writes to join the cgroup, in the hierarchies
+  /// that have it. Moving a thread, which cgroup v1 allows, avoids a global lock that blocks every
+  /// fork.
   var threadJoinFiles: [String] {
     directories.compactMap { [$0 + "/tasks", $0 + "/cgroup.procs"].first(where: Files.exists) }
   }
@@ -28,7 +30,7 @@ struct Cgroup: Sendable {
   /// Whether the group has a controller's file, such as `memory.max`.
   func has(_ file: String) -> Bool { path(of: file).map(Files.exists) ?? false }
 
-  /// The limits that are in force.
+  /// The limits that are currently set.
   var values: CgroupValues {
     CgroupValues(quota: text(of: version.quotaFile), memory: text(of: version.memoryFile))
   }
@@ -38,7 +40,7 @@ struct Cgroup: Sendable {
     try Files.open(path, .write).write(Bytes(setting.text))
   }
 
-  /// Refuses a memory limit below what the group uses.
+  /// Sets the limits. Throws if the memory limit is below the current usage.
   func set(_ desired: CgroupValues) throws(HostFailure) {
     let old = values.memoryBytes
     let limit = desired.memoryBytes ?? .max
@@ -59,10 +61,10 @@ struct Cgroup: Sendable {
     }
   }
 
-  /// How often the kernel killed a process of the group for want of memory.
+  /// The number of processes in the cgroup that the OOM killer has killed.
   var outOfMemoryKills: Int { Int(statValue("oom_kill", in: version.oomKillsFile)) }
 
-  /// The memory that the kernel cannot free by dropping cached files; on version 2 only.
+  /// The memory that the kernel cannot reclaim by dropping the page cache. cgroup v2 only.
   private var unreclaimableBytes: Int64 {
     let all = number(in: "memory.current") ?? 0
     return all - statValue("active_file", in: "memory.stat")
@@ -77,14 +79,14 @@ struct Cgroup: Sendable {
 
   func hasChildGroups() throws(Errno) -> Bool {
     guard let directory = controllerDirectories["memory"] else { return false }
-    // A folder has two links of its own, and one for each folder in it.
+    // A directory's link count is two, plus one for each subdirectory.
     return try Files.status(directory).linkCount > 2
   }
 
-  /// Removes the group and those below it, and kills the processes that are still in them.
+  /// Removes the cgroup and its descendants, and kills the processes that are still in them.
   func remove() throws(Errno) {
-    // A removed group of version 1 lingers for a while, and its parent's quota cannot go below its
-    // own until then.
+    // A removed v1 cgroup lingers for a while, during which its parent's quota cannot be set below
+    // its own.
     if version == .v1, has(version.quotaFile) { try write(.init(version.quotaFile, "-1")) }
     let deadline = Machine.now() + Self.killTimeout
     for directory in directories { try Self.remove(directory, by: deadline) }
@@ -106,13 +108,13 @@ struct Cgroup: Sendable {
     }
   }
 
-  /// Waits a moment for the last of them to end.
+  /// Kills all member processes, and waits briefly for the last one to exit.
   private static func killMembers(of directory: String) throws(Errno) {
     let members = numbers(in: directory + "/cgroup.procs")
     for pid in members {
       do throws(Errno) {
         let handle = try ProcessDescriptor(pid: pid)
-        // The handle is on whoever has the pid now: only a member may be killed.
+        // The PID may have been reused, so check the membership after opening the handle.
         guard isMember(pid, of: directory) else { continue }
         try handle.signal(.kill)
         guard pid == members.last else { continue }
@@ -143,10 +145,10 @@ struct Cgroup: Sendable {
 
   func number(in file: String) -> Int64? { Int64(text(of: file).prefix { $0.isNumber }) }
 
-  /// Reads a line `name number`; 0 where there is none.
+  /// Returns the number in the line `name number`, or 0 if there is no such line.
   func statValue(_ name: String, in file: String) -> Int64 { statValues(in: file)(name) }
 
-  /// Reads such a file once, for looking up several of its lines.
+  /// Reads a file of `name number` lines once, and returns a lookup function.
   func statValues(in file: String) -> (_ name: String) -> Int64 {
     let lines = text(of: file).utf8.split(separator: UInt8(ascii: "\n"))
     return { name in
@@ -156,15 +158,15 @@ struct Cgroup: Sendable {
     }
   }
 
-  /// Leaves out members of other process namespaces, which are listed as 0.
+  /// Reads a list of PIDs. Omits processes of other PID namespaces, which are listed as 0.
   private static func numbers(in path: String) -> [Int32] {
     Files.kernelText(path).split(byte: "\n").compactMap { Int32($0) }.filter { $0 > 0 }
   }
 }
 
 extension Files {
-  /// The text of a file of /proc or /sys. It is empty where the kernel lacks the feature, or where
-  /// the process or group that it tells of has just gone.
+  /// Reads a file in /proc or /sys. Returns an empty string if the kernel lacks the feature, or if
+  /// the process or cgroup no longer exists.
   static func kernelText(_ path: String) -> String {
     (try? read(path).text) ?? ""
   }

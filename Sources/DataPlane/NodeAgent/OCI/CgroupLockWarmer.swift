@@ -2,25 +2,25 @@ import Base
 import EventLoop
 import Linux
 
-/// Takes a wait in the kernel out of a container's start.
+/// Removes a kernel delay from container startup.
 ///
-/// The first move of a process between control groups after a quiet time waits for an RCU grace
-/// period, 8 to 20 ms; moves that follow soon do not. So the agent makes moves that change
-/// nothing while it prepares a pod, and runc's move is not the first.
+/// After an idle period, the first move of a process between cgroups waits for an RCU grace period
+/// (8 to 20 ms), but moves that follow soon do not. So the agent performs no-op moves while it
+/// prepares a pod, and runc's move is not the first.
 final class CgroupLockWarmer: Sendable {
   private let worker: WorkerPool
-  /// The time at which the moves stop; nil while there are none.
+  /// The time at which the moves stop, or nil if none are running.
   private let deadline = Guarded<Instant?>(nil)
 
   private static let warmDuration = Duration.milliseconds(25)
-  /// This is less than a grace period.
+  /// Shorter than an RCU grace period.
   private static let pauseMilliseconds: Int32 = 6
 
   init() throws(Errno) {
     worker = try WorkerPool(threads: 1)
   }
 
-  /// Keeps moving from now on for as long as runc may take to come to its own move.
+  /// Starts or extends the no-op moves for as long as runc may need to reach its own move.
   func warm() {
     let isMoving = deadline.with { deadline in
       defer { deadline = Machine.now() + Self.warmDuration }
@@ -39,7 +39,7 @@ final class CgroupLockWarmer: Sendable {
         try epoll.wait(milliseconds: Self.pauseMilliseconds, into: &events)
       } while !shouldStop()
     } catch {
-      // The start then takes as long as it would have anyway.
+      // The container then just starts without this optimization.
       deadline.with { $0 = nil }
     }
   }
@@ -51,7 +51,8 @@ final class CgroupLockWarmer: Sendable {
     }
   }
 
-  /// It is looked up for each run of moves, since an administrator may have moved the agent.
+  /// Looked up for each series of moves, because an administrator may have moved the agent to
+  /// another cgroup.
   private static func ownProcessFile() throws(Errno) -> String {
     let lines = try Files.read("/proc/self/cgroup").text.utf8.split(separator: UInt8(ascii: "\n"))
     guard let mount = try ParentCgroup.discover().hierarchy.unifiedMount,

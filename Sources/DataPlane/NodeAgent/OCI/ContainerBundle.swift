@@ -5,16 +5,16 @@ import Linux
 import NodeAgentCore
 import Objects
 
-/// The folder from which the runtime starts a container, `<pod>/containers/<name>`:
+/// The OCI bundle from which the runtime starts a container, `<pod>/containers/<name>`:
 ///
 ///     config.json           for the runtime
-///     process               how further commands run in the container
-///     seccomp               the filter as the runtime has compiled it
+///     process               the process settings for exec commands
+///     seccomp               the filter as compiled by the runtime
 ///     rootfs, upper, work   the overlay
 ///     layer                 the path that replaces upper and work; see `PersistentLayers`
 ///     volumes/<n>           the directory for a `VOLUME` of the image
 ///
-/// Each attempt gets a new one, and none outlasts a reboot, so nothing in it is synced.
+/// Each attempt gets a new bundle, and bundles are not reused after a reboot, so nothing is synced.
 struct ContainerBundle: Sendable {
   let path: String
   private let directory: PodDirectory
@@ -28,7 +28,7 @@ struct ContainerBundle: Sendable {
     path = "\(directory.path)/containers/\(container)"
   }
 
-  /// Replaces whatever an earlier attempt left. The pod's cgroup must exist.
+  /// Creates the bundle, replacing that of an earlier attempt. The pod's cgroup must exist.
   func create(
     _ spec: ContainerSpec, in sandbox: Sandbox, qosClass: PodResources.QoSClass,
     mounts: [BindMount],
@@ -65,7 +65,7 @@ struct ContainerBundle: Sendable {
     }
   }
 
-  /// The document for `runc exec --process`.
+  /// Returns the document for `runc exec --process`.
   func process(_ arguments: [String], isTerminal: Bool) throws(HostFailure) -> JSONValue {
     let exec = ContainerControl.Exec(arguments)
     var process = try process()
@@ -102,7 +102,7 @@ struct ContainerBundle: Sendable {
   func remove() throws(HostFailure) {
     if let persistentLayerPath { PersistentLayers.markUsed(of: persistentLayerPath) }
     try trying(to: "remove the OCI bundle \(path)") { () throws(Errno) in
-      // The overlay goes first: its folders must not change while it is mounted.
+      // Unmount the overlay first, because its directories must not change while it is mounted.
       if Files.exists(userNamespaceMountPath) { try Mounts.removeTree(userNamespaceMountPath) }
       try Mounts.detach(path + "/rootfs")
       try Mounts.removeTree(path)
@@ -111,15 +111,15 @@ struct ContainerBundle: Sendable {
 
   // MARK: - Seccomp
 
-  /// Copies the filter that the runtime has loaded into a container that is created and not yet
-  /// started, so that probes can load the very same. To be called on the thread that reaps.
+  /// Saves the seccomp filter that the runtime has loaded into a created but not yet started
+  /// container, so that probes can load the same filter. Call it on the thread that reaps children.
   func saveSeccompFilter(of pid: Int32) {
     do {
       guard try process().hasSeccompFilter else { return }
       try write("seccomp.new", ContainerEntry.seccompFilter(of: pid))
       try Files.rename(path + "/seccomp.new", to: seccompFilterPath)
     } catch {
-      // Not every kernel hands filters out. Probes then go through the runtime.
+      // Not every kernel can export filters. Probes then run through the runtime.
       return
     }
   }
@@ -150,17 +150,18 @@ struct ContainerBundle: Sendable {
 
   // MARK: - Files
 
-  /// The runtime walks to the overlay as the root of the pod's user namespace, to whom the node's
-  /// folder is closed. So the overlay is mounted here, where that user alone may enter.
+  /// The directory for the overlay of a pod with a user namespace. The runtime accesses the overlay
+  /// as that namespace's root, which cannot enter the node's directory. Only that user may enter
+  /// this one.
   private var userNamespaceMountPath: String {
     "/run/keelson-" + directory.cgroupName(container: container)
   }
 
   private func prepareRootPath(for users: Sandbox.UserNamespace?) throws(HostFailure) -> String {
     try trying(to: "create the OCI bundle \(path)") { () throws(Errno) in
-      // It comes first, since it is by this folder that the open place is found and removed.
+      // Create the bundle first, because cleanup finds `userNamespaceMountPath` through it.
       try Files.makeDirectories(path)
-      // The runtime refuses a root whose path holds a link.
+      // The runtime rejects a root path that contains a symbolic link.
       guard let users else {
         let bundle = try Files.open(path, [.read, .directory])
         return try Files.linkTarget(bundle.procPath) + "/rootfs"

@@ -6,9 +6,9 @@ import NodeAgentCore
 ///
 ///     /keelson/pod-<uid>-<checksum of its directory>/container-<name>-<container ID>
 ///
-/// The names are derived from the pod's directory, so the cgroups are found again after a crash.
-/// Tracing agents read the container ID from the path. Earlier releases did not append it.
-/// Pods of all qualities of service are siblings, weighed by their requests.
+/// The names are derived from the pod's directory, so the cgroups can be found after a crash.
+/// Tracing agents read the container ID from the path; earlier releases did not append it. Pods of
+/// all QoS classes are siblings, weighted by their requests.
 struct ContainerCgroups: Sendable {
   private let parent: ParentCgroup
   private let name: String
@@ -28,14 +28,15 @@ struct ContainerCgroups: Sendable {
 
   func group(container: String) -> Cgroup { parent.group(name(of: container)) }
 
-  /// The container's group from the root of a hierarchy, as config.json names it.
+  /// Returns the container's cgroup path, as used in config.json.
   func path(container: String) -> String { "\(ParentCgroup.path)/\(name(of: container))" }
 
-  /// Makes the pod's group. While containers run in it, its limits are raised and never lowered:
-  /// that is left to `resize`, which lowers theirs first.
+  /// Creates the pod's cgroup. While containers run in it, its limits are only raised. `resize`
+  /// lowers them, after lowering those of the containers.
   func ensure(_ resources: PodResources) throws(HostFailure) {
     if let bytes = resources.total.limits.memoryBytes, bytes < 1 << 20 {
-      // Nothing starts in less, and the kernel's error would not hint at the usual slip.
+      // Nothing can start with less, and the kernel's error would not point to the usual cause, a
+      // missing unit.
       throw HostFailure(
         "resources.limits.memory is too low (\(bytes) bytes): specify a unit, for example 128Mi")
     }
@@ -61,8 +62,8 @@ struct ContainerCgroups: Sendable {
     try HugePagePools.limit(group: path(container: container), to: limits, in: parent.hierarchy)
   }
 
-  /// Changes the pod's group and those of its running containers, so that at no moment a container
-  /// is allowed more than its pod.
+  /// Updates the cgroups of the pod and its running containers, so that a container's limit never
+  /// exceeds its pod's.
   func resize(
     pod resources: PodResources, containers: [String: ContainerResources]
   ) throws(HostFailure) {
@@ -73,12 +74,12 @@ struct ContainerCgroups: Sendable {
     try pod.set(CgroupValues(resources.total))
   }
 
-  /// To be asked before the container's group is removed.
+  /// Call this before the container's cgroup is removed.
   func wasOutOfMemory(container: String) -> Bool {
     group(container: container).outOfMemoryKills > 0
   }
 
-  /// Kills what is left of a container, and removes its group.
+  /// Kills the remaining processes of a container, and removes its cgroup.
   func remove(container: String) throws(HostFailure) {
     try trying(
       to: "remove the cgroup \(path(container: container))",
@@ -90,7 +91,7 @@ struct ContainerCgroups: Sendable {
     parent.removeIfEmpty()
   }
 
-  /// Without a prefix, a container named `tasks` would meet the kernel's file of that name.
+  /// Without a prefix, a container named `tasks` would collide with the kernel's file of that name.
   private func name(of container: String) -> String {
     let id = AttemptDirectory(pod: directory, container: container).runtime?.id
     return "\(name)/container-\(container)" + (id.map { "-" + $0 } ?? "")

@@ -3,12 +3,12 @@ import Linux
 import NodeAgentCore
 
 extension ContainerHost {
-  /// Entries of /dev of which every container has its own.
+  /// The entries of /dev that are private to each container.
   private static let privateEntries: Set<String> = [
     "/dev/console", "/dev/mqueue", "/dev/ptmx", "/dev/pts", "/dev/shm",
   ]
 
-  /// Reads the facts from /proc and /sys, as the calling process finds them.
+  /// Reads the host information from /proc and /sys, as seen by the calling process.
   static func read(podGroup: Cgroup, withDevices: Bool) throws(Errno) -> ContainerHost {
     let kibibytes = Int64(firstField(after: "MemTotal:", in: "/proc/meminfo")) ?? 0
     var host = ContainerHost(architecture: HostInfo.hostArchitecture, memoryBytes: kibibytes << 10)
@@ -36,7 +36,7 @@ extension ContainerHost {
       .map(Capabilities.init(rawValue:))
   }
 
-  /// The first word behind the name, in the first line that begins with it.
+  /// Returns the first field after `name` in the first line that starts with it.
   private static func firstField(after name: String, in path: String) -> Substring {
     let lines = Files.kernelText(path).utf8.split(separator: UInt8(ascii: "\n"))
     guard let line = lines.first(where: { $0.starts(with: name.utf8) }) else { return "" }
@@ -75,7 +75,7 @@ extension ContainerHost.Device {
     }
   }
 
-  /// Reads the host's file of a device that a container gets.
+  /// Reads the host's device file for a requested device.
   init(_ request: ContainerEdits.DeviceNode) throws(HostFailure) {
     let path = try trying(to: "find the device \(request.hostPath)") { () throws(Errno) in
       let file = try Files.locate(

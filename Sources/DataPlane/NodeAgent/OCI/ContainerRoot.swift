@@ -2,25 +2,26 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// A container's root file system: an overlay of its image's layers, below a folder that takes what
-/// the container writes. The image is a stranger's, so no path in it is followed out of it.
+/// A container's root file system: an overlay of the image's layers with a writable upper
+/// directory. The image is untrusted, so paths in it are never resolved outside of it.
 struct ContainerRoot {
-  /// Where the overlay is mounted.
+  /// The mount point of the overlay.
   let path: String
-  /// The folder for `upper`, `work` and what else the overlay needs.
+  /// The directory for `upper`, `work` and the other files of the overlay.
   let bundle: String
 
-  /// The options of a mount, which name each layer, must fit into one page.
+  /// The mount options, which list every layer, must fit in one memory page.
   static let layersMax = 200
   private static let textBytesMax: UInt64 = 4 << 20
   private static let volumesMax = 256
   private static let copyTimeout = Duration.seconds(600)
 
-  /// Mounts the layers, of which the lowest is first. `persistentLayer` is a directory from `PersistentLayers`.
+  /// Mounts the layers, given from bottom to top. `persistentLayer` is a directory from
+  /// `PersistentLayers`.
   func mount(layers: [String], users: Sandbox.UserNamespace?, persistentLayer: String? = nil)
     throws(HostFailure)
   {
-    // The kernel refuses a folder that is named twice, and the higher one hides the lower anyway.
+    // The kernel rejects duplicate directories, and the higher one hides the lower one anyway.
     var seen: Set<String> = []
     var lower = layers.reversed().filter { seen.insert($0).inserted }
     // The image store can add one layer of directory metadata to the layers of an image.
@@ -43,7 +44,7 @@ struct ContainerRoot {
       for directory in [path, upper, work] { try Files.makeDirectories(directory) }
       try Files.setMode(upper, 0o755)
       try Files.setOwner(upper, user: users?.firstHostID, group: users?.firstHostID)
-      // An image without layers stands on the empty mount point.
+      // An image without layers uses the empty mount point as its lower directory.
       try Self.withShortNames(for: [upper, work] + (lower.isEmpty ? [path] : lower)) {
         names throws(Errno) in
         // Without `volatile`, unmounting syncs the whole disk. With it, fsync does nothing.
@@ -53,16 +54,16 @@ struct ContainerRoot {
           "overlay", at: path, type: "overlay",
           options: options + Array(names[2...]).joined(separator: ":"))
       }
-      // The overlay holds copies of the shifted mounts.
+      // The overlay keeps its own references to the idmapped mounts.
       try Mounts.removeTree(bundle + "/layers")
     }
   }
 
-  /// The text of one of the image's files; empty where it has none.
+  /// Returns the contents of a file in the image, or an empty string if it does not exist.
   func text(of file: String) throws(HostFailure) -> String {
     let text: String? = try trying(to: "read the image's \(file)") { () throws(Errno) in
       guard let found = try locate(file) else { return "" }
-      // Opening a fifo would block, and opening a device would reach the host's.
+      // Opening a FIFO would block, and opening a device file would access the host's device.
       let status = try found.status()
       guard status.kind == .file, status.size <= Self.textBytesMax else { return nil }
       return try Files.read(found.procPath).text
@@ -131,7 +132,8 @@ struct ContainerRoot {
     }
   }
 
-  /// An overlay cannot be shifted as a whole, but it can stand on shifted layers.
+  /// Creates idmapped mounts of the layers. An overlay cannot be idmapped itself, but its layers
+  /// can.
   private func idMap(_ layers: [String], into users: Sandbox.UserNamespace) throws(Errno)
     -> [String]
   {
@@ -146,7 +148,7 @@ struct ContainerRoot {
     return mapped
   }
 
-  /// Names folders by open descriptors: such names are short, and hold no comma or colon.
+  /// Refers to directories by file descriptor paths, which are short and contain no comma or colon.
   private static func withShortNames(
     for directories: [String], after names: [String] = [], _ body: ([String]) throws(Errno) -> Void
   ) throws(Errno) {

@@ -2,17 +2,17 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// Control groups for pods that are processes of the host: one for each process, in each hierarchy
-/// that the caller may write. On a host that lets it write none, they run without.
+/// Creates cgroups for pods that run as host processes: one for each process, in each writable
+/// hierarchy. If no hierarchy is writable, the processes run without cgroups.
 struct HostProcessCgroups {
   typealias Group = Cgroup
 
   private let parent: ParentCgroup
-  /// Which limits can be kept on this host.
+  /// Whether each kind of limit can be enforced on this host.
   let limitsMemory: Bool
   let limitsCPU: Bool
   let limitsPIDs: Bool
-  /// The reason why it keeps less than both; empty where it does not.
+  /// Why memory or CPU limits cannot be enforced, or an empty string if both can.
   let enforcementError: String
 
   /// Probes by creating a cgroup, which tests permissions, read-only mounts and delegation.
@@ -44,7 +44,7 @@ struct HostProcessCgroups {
       }
   }
 
-  /// Makes the group of a process and sets the limits that can be kept. `name` is unique on the
+  /// Creates the cgroup of a process and sets the enforceable limits. `name` must be unique on the
   /// host.
   func create(_ name: String, limits: ResourceLimits, pidsMax: Int64?) throws(Errno) -> Group {
     let group = parent.group(name)
@@ -59,7 +59,7 @@ struct HostProcessCgroups {
     return group
   }
 
-  /// The group as an earlier supervisor made it.
+  /// Returns a cgroup that an earlier supervisor created.
   func existing(_ name: String) -> Group { parent.group(name) }
 
   func remove(_ group: Group) throws(Errno) {

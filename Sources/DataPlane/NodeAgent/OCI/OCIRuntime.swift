@@ -5,7 +5,7 @@ public import NodeAgentCore
 /// The program that starts containers on this host.
 public struct OCIRuntime: Sendable {
   public var path: String
-  /// Its name and version for a Node's status, such as `runc://1.1.5`.
+  /// The name and version for the Node status, such as `runc://1.1.5`.
   public var version: String
 
   /// The magic number of overlayfs in statfs(2).
@@ -17,7 +17,8 @@ public struct OCIRuntime: Sendable {
   private static let searchPath = SubprocessRun.searchPath + ":/usr/local/nvidia/toolkit"
 
   /// Finds the default runtime, or the reason why this host cannot run containers. It changes
-  /// nothing on the host, and waits for a child, so no other thread may reap at the same time.
+  /// nothing on the host. It waits for a child process, so no other thread may reap children
+  /// concurrently.
   public static func find(
     nodeDirectory: String, handlers: RuntimeHandlers = .wellKnown
   ) -> Result<OCIRuntime, HostFailure> {
@@ -65,7 +66,8 @@ public struct OCIRuntime: Sendable {
         "containers require the capability \(name), which this process does not have: "
           + "if Keelson runs in a container, start that with --privileged")
     }
-    // An older one cannot always tell a mount from a folder, and a removal would reach through it.
+    // Older kernels cannot always distinguish a mount point from a directory, so a recursive
+    // removal could descend into a mount.
     let release = try trying(to: "read the kernel version") { () throws(Errno) in
       try Files.read("/proc/sys/kernel/osrelease").text.filter { !$0.isNewline }
     }

@@ -2,18 +2,18 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// The control group `keelson` at the root of each hierarchy, which holds the groups of all nodes
-/// of this host. It is made with the first of them and removed with the last.
+/// The `keelson` cgroup at the root of each hierarchy: the parent of the pod cgroups of all nodes
+/// on this host. It is created with its first child and removed with its last.
 struct ParentCgroup: Sendable {
   let hierarchy: CgroupHierarchy
-  /// Where its hierarchies are mounted.
+  /// The mount points of the hierarchies.
   private let mounts: [String]
 
   static let path = "/keelson"
   static let controllers = ["memory", "cpu", "pids"]
-  /// Version 1 counts processor time in a controller of its own, which may be mounted apart.
+  /// cgroup v1 accounts for CPU time in a separate controller, which may be mounted separately.
   static let accountingControllers = controllers + ["cpuacct"]
-  /// Others may enter: the root of a user namespace is not the host's.
+  /// Accessible to all users, because the root of a user namespace is not the host's root.
   private static let mode: UInt32 = 0o755
   private static let attemptsMax = 16
 
@@ -24,10 +24,11 @@ struct ParentCgroup: Sendable {
     self.mounts = Set(mounts).sorted()
   }
 
-  /// The home in every hierarchy, since runc makes a container's group in each.
+  /// Returns the parent cgroup in every hierarchy, because runc creates a container's cgroup in
+  /// each.
   static func discover() throws(Errno) -> ParentCgroup { try cached.get() }
 
-  /// Looked for once by each process: the table of mounts grows with every pod.
+  /// Discovered once per process, because the mount table grows with every pod.
   private static let cached = Result { () throws(Errno) -> ParentCgroup in
     let hierarchy = try CgroupHierarchy.discover()
     let named = ["/sys/fs/cgroup/systemd"].filter(Mounts.isMountPoint)
@@ -35,7 +36,7 @@ struct ParentCgroup: Sendable {
     return ParentCgroup(hierarchy, mounts: hierarchy.controllerMounts.values + named + unified)
   }
 
-  /// A group below the home, which need not exist.
+  /// Returns a descendant cgroup, which does not have to exist.
   func group(_ name: String) -> Cgroup {
     var controllerDirectories: [String: String] = [:]
     for controller in Self.accountingControllers {
@@ -47,7 +48,7 @@ struct ParentCgroup: Sendable {
       controllerDirectories: controllerDirectories, name: "\(Self.path)/\(name)")
   }
 
-  /// Makes a group directly below the home, and answers the v2 controllers that do not reach it.
+  /// Creates a child cgroup. Returns the v2 controllers that could not be enabled for it.
   func createChild(_ name: String) throws(Errno) -> [CgroupHierarchy.DelegationFailure] {
     try withParent { directory throws(Errno) in try Self.makeDirectory("\(directory)/\(name)") }
   }
@@ -59,8 +60,8 @@ struct ParentCgroup: Sendable {
     try parent.write(setting)
   }
 
-  /// Finds out whether groups can be made here, and leaves nothing behind. Answers nil where they
-  /// cannot, and else as `createChild` does.
+  /// Checks whether cgroups can be created here, and cleans up afterwards. Returns nil if they
+  /// cannot, and otherwise the v2 controllers that could not be enabled.
   func probe() -> [CgroupHierarchy.DelegationFailure]? {
     defer { removeIfEmpty() }
     return try? withParent { directory throws(Errno) in
@@ -68,23 +69,23 @@ struct ParentCgroup: Sendable {
     }
   }
 
-  /// Removes the home from each hierarchy in which it is empty.
+  /// Removes the parent cgroup from each hierarchy in which it is empty.
   func removeIfEmpty() {
     for directory in mounts.map({ $0 + Self.path }) {
       do throws(Errno) {
-        // An earlier release made its home for root alone. Its supervisors may still run, and would
-        // not hand the controllers down a second time.
+        // An earlier release made the cgroup accessible only to root. Its supervisors may still be
+        // running, and would not enable the controllers again.
         if version == .v2, try Files.status(directory).mode != Self.mode { continue }
         try Files.removeDirectory(directory)
       } catch {
-        // It is gone already, or whoever removes its last group will come here too.
+        // It is already removed, or will be removed together with its last child.
         continue
       }
     }
   }
 
-  /// Makes the home in each hierarchy and runs `body` with its folder. Another process may remove
-  /// an empty home at any moment; then all is done again.
+  /// Creates the parent cgroup in each hierarchy and calls `body` with its directory. Retries if
+  /// another process removes the empty cgroup concurrently.
   private func withParent(
     _ body: (String) throws(Errno) -> Void
   ) throws(Errno) -> [CgroupHierarchy.DelegationFailure] {
@@ -101,7 +102,7 @@ struct ParentCgroup: Sendable {
         guard error.indicatesRemovedCgroup else { throw error }
       }
     }
-    // A controller that the kernel lacks is answered as a removed group is.
+    // The kernel returns the same error for a missing controller as for a removed cgroup.
     guard !missing.isEmpty else { throw .busy }
     return missing
   }
@@ -124,7 +125,7 @@ extension CgroupHierarchy {
 }
 
 extension Errno {
-  /// The kernel answers ENODEV for a control group that is being removed.
+  /// The kernel returns ENODEV for a cgroup that is being removed.
   fileprivate var indicatesRemovedCgroup: Bool { self == .notFound || rawValue == 19 }
 }
 

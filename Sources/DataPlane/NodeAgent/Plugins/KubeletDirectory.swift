@@ -27,7 +27,7 @@ struct KubeletDirectory: Sendable {
 
   var isPrivate: Bool { path != KubeletPath.root }
 
-  /// Translates a path that a pod or a plugin has named.
+  /// Translates a path that a pod or a plugin specified to the path on the host.
   func onHost(_ name: String) -> String {
     isPrivate ? KubeletPath.suffix(of: name).map { path + $0 } ?? name : name
   }
@@ -54,7 +54,8 @@ struct KubeletDirectory: Sendable {
     try propagation.enable(at: path)
   }
 
-  /// Exists if `share` has bound the directory onto itself, as opposed to an administrator.
+  /// This file exists if the directory was bind-mounted onto itself by `share`, not by an
+  /// administrator.
   private var bindMarkerPath: String { path + "/.keelson-bind" }
 
   /// Undoes `share`, unless the directory belongs to another node.
@@ -89,7 +90,7 @@ struct KubeletDirectory: Sendable {
     }
   }
 
-  /// Chooses the node's directory, if that has not been done yet, and creates what is missing.
+  /// Chooses the node's directory on first use, and creates any missing subdirectories.
   static func create(for node: NodeDirectory, logger: Logger) throws(Errno) -> KubeletDirectory {
     if !Files.exists(node.kubeletPath), try !isHostDirectoryUsable(by: node.resolved) {
       try Files.makeDirectories(node.kubeletPath, mode: 0o755)
@@ -115,7 +116,8 @@ struct KubeletDirectory: Sendable {
     }
   }
 
-  /// Returns whether the node has the real directory. A node that was deleted gives it up.
+  /// Tries to claim the real directory for the node, and returns whether the node owns it. The
+  /// claim of a deleted node is taken over.
   private static func claim(for node: NodeDirectory) throws(Errno) -> Bool {
     try PodLogFiles.makePublicDirectory(KubeletPath.root)
     let lock = try Files.open(KubeletPath.root, [.read, .directory])

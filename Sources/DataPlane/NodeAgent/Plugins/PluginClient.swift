@@ -6,8 +6,8 @@ import Linux
 import NodeAgentCore
 import Transport
 
-/// Makes blocking gRPC calls to plugins, from worker threads. Each call has its own connection, so
-/// a plugin that restarts needs no handling.
+/// Makes blocking gRPC calls to plugins from worker threads. Each call has its own connection, so
+/// plugin restarts need no special handling.
 struct PluginClient: Sendable {
   let loop: EventLoop
 

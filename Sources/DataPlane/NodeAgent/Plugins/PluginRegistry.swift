@@ -7,7 +7,7 @@ import NodeAgentCore
 /// socket is removed. Use it only on the loop's thread.
 final class PluginRegistry {
   var onChange: () -> Void = {}
-  /// Called for a DRA driver that has been gone for longer than a restart takes.
+  /// Called for a DRA driver that has been unregistered for longer than a restart takes.
   var onDriverRemoved: (String) -> Void = { _ in }
   private let kubelet: KubeletDirectory
   private let client: PluginClient
@@ -43,7 +43,7 @@ final class PluginRegistry {
     case device
   }
 
-  /// The kubelet waits as long.
+  /// The same timeout as in the kubelet.
   private static let driverRestartTime = Duration.seconds(30)
 
   private static let probeInterval = Duration.seconds(5)
@@ -68,8 +68,8 @@ final class PluginRegistry {
     for case let timer? in [retryTimer.take(), probeTimer.take()] { client.loop.cancel(timer) }
   }
 
-  /// The CSI drivers by name; nil until each initial socket has been tried. While a driver is being
-  /// replaced, the newer socket counts.
+  /// The CSI drivers by name, or nil until each initial socket has been tried. While a driver is
+  /// being replaced, the newer socket takes precedence.
   var csiDrivers: [String: CSIDriver]? {
     guard initialSockets.isEmpty else { return nil }
     var drivers: [String: CSIDriver] = [:]
@@ -126,7 +126,8 @@ final class PluginRegistry {
     if hasRemoved { onChange() }
   }
 
-  /// Reports the DRA drivers that stay away, and schedules the next probe of the others.
+  /// Reports the DRA drivers that do not register again, and schedules the next probe of the
+  /// others.
   private func monitorDrivers() {
     for name in knownDrivers.subtracting(draDrivers.keys) {
       _ = client.loop.schedule(after: Self.driverRestartTime) { [weak self] in
@@ -209,7 +210,7 @@ final class PluginRegistry {
     while initialSockets.isEmpty, let waiter = waiters.popLast() { waiter() }
   }
 
-  /// Asks a plugin what it is, and tells it the result. Blocks the thread.
+  /// Requests a plugin's info, and notifies it of the registration result. Blocks the thread.
   private static func handshake(
     at socket: String, _ client: PluginClient, _ kubelet: KubeletDirectory, _ devices: DevicePlugins
   ) throws(HostFailure) -> Plugin {

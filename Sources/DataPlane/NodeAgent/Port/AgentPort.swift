@@ -14,7 +14,7 @@ import Transport
 ///     GET       /healthz, /configz, /pods, /runningpods, /logs/<path>
 ///     GET       /metrics, /metrics/resource, /metrics/cadvisor, /metrics/probes, /stats/summary
 ///     GET       /metrics/<another component of the host>
-///     GET       /gone?<a GoneQuery>
+///     GET       /gone?<a query for deleted pods>
 ///     GET       /usage/<node>
 ///     GET       /network/<node>?<a NetworkProbe>
 ///     GET       /containerLogs/<namespace>/<pod>/<container>
@@ -23,7 +23,7 @@ import Transport
 ///     GET|POST  /attach/<namespace>/<pod>/<container>
 ///     GET|POST  /portForward/<namespace>/<pod>
 ///
-/// On the loop's thread only.
+/// Use it only on the loop's thread.
 final class AgentPort {
   private let configuration: AgentPortConfiguration
   private let endpoints: NodeEndpoints
@@ -40,7 +40,7 @@ final class AgentPort {
   private var logs: LogRequestHandler?
   private var volumes: VolumeDownloads?
   private var uploads: VolumeUploads?
-  /// It is made for the first probe of the network.
+  /// Created lazily for the first network probe.
   private var inspectorPool: WorkerPool?
   private var sessions: [HTTPStreamID: SessionConnection] = [:]
   private(set) var address: SocketAddress
@@ -89,7 +89,7 @@ final class AgentPort {
     endpoints.usage.close()
   }
 
-  /// Somebody's record changed: containers may have ended.
+  /// Call this when a pod's observed state has changed, because containers may have exited.
   func observedStateChanged() { logs?.observedStateChanged() }
 
   private func route(

@@ -7,7 +7,8 @@ import Linux
 import Objects
 import Transport
 
-/// The port of a real or a hollow agent, which takes plain requests and no gRPC.
+/// The HTTP delegate for the port of a real or hollow agent. It accepts plain HTTP requests and
+/// rejects gRPC calls.
 protocol AgentPortDelegate: HTTPServerDelegate {}
 
 extension AgentPortDelegate {

@@ -5,13 +5,13 @@ import Linux
 import Objects
 import Transport
 
-/// The one port of all hollow nodes of a process. They have neither logs nor streams.
+/// The kubelet API port that all hollow nodes of a process share. It serves no logs or streams.
 ///
 ///     GET  /usage/<node>
 ///
-/// On the loop's thread only.
+/// Use it only on the loop's thread.
 final class HollowPort: AgentPortDelegate {
-  /// Answers nil for a node that is not here.
+  /// Returns nil for a node that is not in this process.
   var usage: (_ node: String) -> NodeUsage? = { _ in nil }
   private(set) var address: SocketAddress
   private let configuration: AgentPortConfiguration

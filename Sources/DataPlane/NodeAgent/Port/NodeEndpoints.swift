@@ -55,7 +55,8 @@ final class NodeEndpoints {
     }
   }
 
-  /// Reads the kernel's counters anew, so that a rate is right at any interval of scraping.
+  /// Reads the kernel's counters for each request, so that rates are correct at any scrape
+  /// interval.
   func containerMetrics(as text: @escaping (NodeStats) -> String, _ reply: @escaping Reply) {
     statsReader.read { [pods = host.core.runningPods, podsDirectory] () throws(Errno) in
       try NodeStats.read(pods, podsDirectory: podsDirectory)

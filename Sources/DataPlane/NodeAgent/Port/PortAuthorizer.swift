@@ -36,8 +36,8 @@ final class PortAuthorizer {
     cache = ReviewCache(configuration.cacheLifetimes)
   }
 
-  /// `path` holds the segments by which the request will be routed. `completion` may run within
-  /// this call, and does not run after `cancel`.
+  /// `path` contains the segments by which the request will be routed. `completion` may be called
+  /// synchronously, and is not called after `cancel`.
   func authorize(
     _ request: HTTPRequest, path: [String], on id: HTTPStreamID, completion: @escaping Completion
   ) {

@@ -10,10 +10,11 @@ import Transport
 ///
 ///     POST /volumes/<name>/upload?id&offset                 stores a part of a tar archive
 ///     POST /volumes/<name>/install?id&size&source&capacity  creates the volume from the archive
-///     POST /volumes/<name>/discard                          sets the volume's data aside
+///     POST /volumes/<name>/discard                          moves the volume's data aside
 ///     POST /volumes/<name>/inspect                          describes the volume, if it exists
 ///
-/// `install` also accepts `unlimitedReason`. A description has that and the volume's `path`.
+/// `install` also accepts `unlimitedReason`. A volume description contains that and the volume's
+/// `path`.
 final class VolumeUploads {
   private let server: HTTPServer
   private let node: NodeDirectory

@@ -2,13 +2,13 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// Reads how much memory, disk and process ids the host has left.
+/// Reads the host's available memory, disk space and process IDs.
 struct HostResources {
   let nodeDirectory: String
   let imageDirectory: String
 
-  /// A signal that cannot be read is left out, and so evicts nobody. The images' folder, for one,
-  /// does not exist before the first image.
+  /// Omits signals that cannot be read, so they cause no eviction. For example, the image directory
+  /// does not exist before the first pull.
   func read() -> [PressureSignal: AvailableResource] {
     var resources: [PressureSignal: AvailableResource] = [:]
     resources[.memory] = Self.ifReadable(Self.memory)
@@ -24,7 +24,7 @@ struct HostResources {
     return resources
   }
 
-  /// Tells whether the removal of images would free any of this resource.
+  /// Whether removing images would free any of this resource.
   func isUsedByImages(_ signal: PressureSignal) -> Bool {
     guard signal.pressure == .disk else { return false }
     let isSameDisk = Self.ifReadable {
@@ -53,7 +53,7 @@ struct HostResources {
     return min(idsMax, threadsMax)
   }
 
-  /// Every thread takes an id. Their number stands behind the slash in /proc/loadavg.
+  /// Every thread uses a PID. The thread count follows the slash in /proc/loadavg.
   private static func processes() throws(Errno) -> AvailableResource? {
     let count = try Files.read("/proc/loadavg").text.drop { $0 != "/" }.dropFirst()
     guard let threads = Int64(count.prefix { $0 != " " }), let capacity = try pidCapacity()

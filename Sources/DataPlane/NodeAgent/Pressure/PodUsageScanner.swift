@@ -1,11 +1,12 @@
 import Linux
 import NodeAgentCore
 
-/// Measures how much each pod uses of a resource that is short. It blocks its thread.
+/// Measures how much each pod uses of a resource that is under pressure. It blocks its thread.
 struct PodUsageScanner: Sendable {
   let podsDirectory: String
 
-  /// Returns the uses by the pods' uids. On a full disk it first removes the logs of ended pods.
+  /// Returns the usage by pod UID. Under disk pressure, it first removes the logs of terminated
+  /// pods.
   func perform(
     _ scan: UsageScan, running: [RunningContainer]
   ) throws(HostFailure) -> [String: PodResourceUsage] {

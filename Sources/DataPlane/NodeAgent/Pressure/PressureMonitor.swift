@@ -4,8 +4,8 @@ import ImageStore
 import Linux
 import NodeAgentCore
 
-/// Tells the agent's core each second what the host has left and whether it is to go down, and
-/// carries out the core's surveys. It is used on the loop's thread only.
+/// Reports the host's available resources and shutdown requests to the agent's core every second,
+/// and performs the core's usage scans. Use it only on the loop's thread.
 final class PressureMonitor {
   private let host: CoreHost<AgentCore>
   private let images: ImageService
@@ -14,7 +14,7 @@ final class PressureMonitor {
   private let hostResources: HostResources
   private let usageScanner: PodUsageScanner
   private let shutdownFiles: ShutdownFiles
-  /// The second thread serves a shortage of memory while the first walks through a full disk.
+  /// Has two threads, so that memory pressure can be handled during a slow disk scan.
   private let workers: WorkerPool
   private let deletedVolumes: DeletedVolumes
   private let retention: Duration

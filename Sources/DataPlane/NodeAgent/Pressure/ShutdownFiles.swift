@@ -2,10 +2,11 @@ import Base
 import Linux
 public import NodeAgentCore
 
-/// The two files in a node's folder through which a shutdown is announced and followed.
+/// The two files in a node's directory through which a shutdown is requested and its progress is
+/// reported.
 ///
-///     shutdown            the announcement, by `keelson node shutdown`
-///     shutdown-progress   its id and how far it has come, by the agent
+///     shutdown            the request, written by `keelson node shutdown`
+///     shutdown-progress   the request's ID and its progress, written by the agent
 public struct ShutdownFiles: Sendable {
   private let requestPath: String
   private let progressPath: String
@@ -43,7 +44,7 @@ public struct ShutdownFiles: Sendable {
     try write(Bytes("\(shutdown.id) \(progress.rawValue)\n"), to: progressPath)
   }
 
-  /// Returns nil until an agent has taken up this very announcement.
+  /// Returns nil until an agent has started to process this request.
   public func progress(of shutdown: NodeShutdown) throws(HostFailure) -> NodeShutdown.Progress? {
     let fields = try read(progressPath)?.text.split(whereSeparator: \.isWhitespace) ?? []
     guard fields.count == 2, fields[0] == shutdown.id else { return nil }

@@ -3,8 +3,8 @@ import EventLoop
 import Linux
 import NodeAgentCore
 
-/// Does to containers what their probes and hooks ask for, and looks at their processes. Each call
-/// is answered once, at its time-out at the latest; on the loop's thread only.
+/// Runs the probes and hooks of containers, and inspects their processes. Each call completes
+/// exactly once, at the latest at its timeout. Use it only on the loop's thread.
 final class ContainerCallRunner {
   private let loop: EventLoop
   private let podsDirectory: String
@@ -13,7 +13,7 @@ final class ContainerCallRunner {
   private let cgroups: ParentCgroup
   private let network: NetworkProber
   private let runner: ProbeRunnerClient
-  /// The commands beside processes of the host, by their pids.
+  /// The running commands of host-process pods, by PID.
   private var commands: [Int32: HostExecCommand] = [:]
 
   init(
@@ -29,7 +29,7 @@ final class ContainerCallRunner {
     runner = ProbeRunnerClient(podsDirectory: podsDirectory)
   }
 
-  /// Never answers from within this call.
+  /// Starts a call. It always completes asynchronously.
   func perform(_ call: ContainerCall) {
     if call.isProbe, PodFreezer.wasFrozen(call.uid, within: .zero) {
       return loop.submitLocally { [self] in completion(call, ContainerCall.frozenOutcome) }
@@ -57,7 +57,7 @@ final class ContainerCallRunner {
     }
   }
 
-  /// To be called for each child that the agent has reaped and does not know.
+  /// Call this for each unknown child process that the agent has reaped.
   func childExited(pid: Int32, exit: ProcessExit) {
     runner.childExited(pid: pid)
     commands.removeValue(forKey: pid)?.processExited(exit)
@@ -85,13 +85,13 @@ final class ContainerCallRunner {
 }
 
 extension ContainerCall {
-  /// It counts neither as a success nor as a failure.
+  /// This outcome counts neither as a success nor as a failure.
   fileprivate static let frozenOutcome = ContainerCallResult.errored(
     "the pod is frozen while a backup copies its volumes")
 
   fileprivate var isProbe: Bool { [.startup, .readiness, .liveness].contains(purpose) }
 
-  /// A probe that failed while the pod was frozen says nothing about the pod's health.
+  /// A probe failure while the pod was frozen does not indicate the pod's health.
   fileprivate func ignoringFreeze(_ outcome: ContainerCallResult) -> ContainerCallResult {
     guard isProbe, case .failed = outcome,
       PodFreezer.wasFrozen(uid, within: timeout + .seconds(1))

@@ -3,10 +3,11 @@ import EventLoop
 import Linux
 import NodeAgentCore
 
-/// The command of a probe or a hook, run within a container.
+/// A probe or hook command that runs inside a container.
 ///
-/// A probe goes to the probe runner first. A hook, and a probe that the runner cannot start, goes
-/// to the pod's supervisor. That is retried until the timeout, since it may be restarting.
+/// A probe is sent to the probe runner first. A hook, or a probe that the runner cannot start, is
+/// sent to the pod's supervisor. That is retried until the timeout, because the supervisor may be
+/// restarting.
 final class ContainerExecCommand: TCPConnectionDelegate {
   private let arguments: [String]
   private let call: ContainerCall
@@ -29,7 +30,7 @@ final class ContainerExecCommand: TCPConnectionDelegate {
     result = CommandResult(of: arguments)
   }
 
-  /// `completion` runs once, and never within this call.
+  /// `completion` is called once, asynchronously.
   func start(runner: ProbeRunnerClient, completion: @escaping (ContainerCallResult) -> Void) {
     self.completion = completion
     timer = loop.schedule(after: call.timeout) { [self] in
@@ -58,7 +59,8 @@ final class ContainerExecCommand: TCPConnectionDelegate {
   private func fallBackToSupervisor() {
     guard completion != nil else { return }
     _ = loop.schedule(after: usesRunner ? .zero : Self.retryDelay) { [self] in
-      // The supervisor knows a container by its name, which the next attempt bears too.
+      // The supervisor identifies a container by name, which could already refer to the next
+      // attempt.
       guard ProcessActivity(of: call.process, boot: call.process.boot) != .exited else {
         return finish(.failed("container is not running"))
       }
@@ -67,7 +69,8 @@ final class ContainerExecCommand: TCPConnectionDelegate {
     usesRunner = false
   }
 
-  /// The runner's child tells of a program that it cannot execute by its output and its exit code.
+  /// The runner's child reports a failure to execute the program through its output and exit code
+  /// 126.
   private func outcome(exitCode: Int32) -> ContainerCallResult {
     let outcome = result.exited(code: exitCode)
     guard usesRunner, exitCode == 126, case .failed(let text) = outcome,

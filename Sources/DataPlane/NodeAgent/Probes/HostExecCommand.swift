@@ -3,8 +3,8 @@ import EventLoop
 import Linux
 import NodeAgentCore
 
-/// A command that is run beside a pod's process on the host, with its variables, folder and control
-/// group.
+/// A probe or hook command for a pod that runs as host processes. It runs with the container's
+/// environment, working directory and cgroup.
 final class HostExecCommand {
   let process: Process
   private var output: ContainerOutput?
@@ -13,7 +13,7 @@ final class HostExecCommand {
   private let loop: EventLoop
   private var completion: ((ContainerCallResult) -> Void)?
 
-  /// `completion` runs once, and never within this call.
+  /// `completion` is called once, asynchronously.
   init(
     _ arguments: [String], _ call: ContainerCall, groupFiles: [String], loop: EventLoop,
     completion: @escaping (ContainerCallResult) -> Void
@@ -42,7 +42,7 @@ final class HostExecCommand {
     }
   }
 
-  /// To be called once its process has been reaped.
+  /// Call this after the process has been reaped.
   func processExited(_ exit: ProcessExit) {
     output?.detach()
     output = nil
@@ -64,13 +64,13 @@ final class HostExecCommand {
 }
 
 extension Process {
-  /// Kills a child that leads a process group, or is about to, with all members of that group.
+  /// Kills a child that is or will become a process group leader, and all members of that group.
   func killWithGroup() {
     do throws(Errno) {
       try signal(.kill)
       try Process.signalGroup(pid, .kill)
     } catch {
-      // It has ended by itself, or had no group yet.
+      // The process has already exited, or has no group yet.
       return
     }
   }

@@ -8,8 +8,8 @@ import NodeAgentCore
 import Protobuf
 import Transport
 
-/// Asks containers over HTTP, TCP and gRPC, and words failures as the kubelet does. Each call is
-/// answered once, and never within the call; for the loop's thread only.
+/// Runs HTTP, TCP and gRPC probes, with the kubelet's failure messages. Each call completes once,
+/// asynchronously. Use it only on the loop's thread.
 final class NetworkProber {
   private let loop: EventLoop
   private let completeCall: (ContainerCall, ContainerCallResult) -> Void
@@ -30,13 +30,13 @@ final class NetworkProber {
     var settings = ChannelSettings(workers: workers)
     let plain = HTTPClient(loop: loop, settings: settings)
     do throws(CryptoError) {
-      // Kubernetes' probes ask whether somebody answers, not who.
+      // As in Kubernetes, probes do not verify the server's certificate.
       settings.tls = try TLSContext(
         TLSSettings(
           role: .client, credentials: nil, trustedFile: nil, verification: .none,
           protocols: ["http/1.1"]))
     } catch {
-      // `https` is then answered with what is missing.
+      // An `https` request then fails with an error about the missing TLS context.
       settings.tls = nil
     }
     let created = (
@@ -71,7 +71,7 @@ final class NetworkProber {
         "user-agent", Bytes("kube-\(isHook ? "lifecycle" : "probe")/\(KubernetesVersion.short)"))
     }
     if fields["accept"] == nil { fields.append("accept", "*/*") }
-    // An empty value is how a probe asks to go without one of these two.
+    // A probe omits either of these two headers by setting an empty value.
     fields = HeaderFields(
       fields.filter { !$0.value.isEmpty || !["accept", "user-agent"].contains($0.name) })
     let client: HTTPClient
@@ -100,7 +100,7 @@ final class NetworkProber {
           return completeCall(
             call, .warning("Probe terminated redirects, Response body: \(body.text)"))
         }
-        // A hook has been delivered, whatever the answer.
+        // A hook succeeds with any response.
         completeCall(
           call,
           isHook || (200..<300).contains(code)
@@ -109,8 +109,8 @@ final class NetworkProber {
     }
   }
 
-  /// Where a redirect leads to on the same host; one that leads elsewhere is a success, as for the
-  /// kubelet.
+  /// Returns the target of a redirect to the same host. As in the kubelet, a redirect to another
+  /// host counts as a success.
   private static func redirectTarget(of response: HTTPResponse, from url: URL) -> URL? {
     guard [301, 302, 303, 307, 308].contains(response.status.rawValue),
       let location = response.fields["location"]?.text
@@ -135,7 +135,7 @@ final class NetworkProber {
         completeCall(call, .failed("cannot start a worker thread: \(error)"))
       }
     }
-    // A name may take the system's resolver its time.
+    // The system resolver may block.
     loop.offload(to: workers) { () -> Result<[SocketAddress], ResolveError> in
       do throws(ResolveError) {
         return .success(try Resolver.resolve(host, port: number))
@@ -165,8 +165,8 @@ final class NetworkProber {
     }
   }
 
-  /// grpc.health.v1.Health/Check: field 1 of the request names the service, field 1 of the answer
-  /// is its status.
+  /// Calls grpc.health.v1.Health/Check. Field 1 of the request is the service name, and field 1 of
+  /// the response is its status.
   func checkHealth(_ port: Int, _ service: String, for call: ContainerCall) {
     var request = ByteBuffer()
     request.write(string: service, field: 1)
@@ -196,14 +196,14 @@ final class NetworkProber {
         try reader.skip(field)
       }
     } catch {
-      // An answer that cannot be read says nothing good.
+      // An unparsable response counts as unhealthy.
       return "UNKNOWN"
     }
     return "UNKNOWN"
   }
 }
 
-/// Tells once whether a connection came to stand: nil, or why not.
+/// Reports the result of a connection attempt once: nil for success, or else the reason.
 private final class ConnectionAttempt: TCPConnectionDelegate {
   private var completion: ((TCPCloseReason?) -> Void)?
 
@@ -228,7 +228,7 @@ private final class ConnectionAttempt: TCPConnectionDelegate {
   }
 }
 
-// MARK: - Failures in the words that people search for
+// MARK: - Error messages that match the kubelet's
 
 extension Errno {
   fileprivate func probeMessage(_ address: SocketAddress) -> String {

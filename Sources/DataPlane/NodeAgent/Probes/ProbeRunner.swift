@@ -3,12 +3,12 @@ public import EventLoop
 public import Linux
 import NodeAgentCore
 
-/// Runs the commands of probes by joining containers directly, which costs a fraction of
-/// `runc exec`. It speaks the frames of a supervisor's socket, and answers `failed` where a command
-/// has to go through the runtime instead.
+/// Runs probe commands by entering containers directly, which is much cheaper than `runc exec`. It
+/// uses the supervisor's frame protocol, and responds with `failed` if a command must run through
+/// the runtime instead.
 ///
-/// It is a process apart from the agent because each command begins as a copy of it, within reach
-/// of the container: it holds no keys, and its program is on a read-only mount.
+/// It is a separate process because each command starts as a fork of it that the container can
+/// access. So it holds no keys, and its executable is on a read-only mount.
 public final class ProbeRunner: EventSource {
   private let podsDirectory: String
   private let loop: EventLoop
@@ -21,7 +21,7 @@ public final class ProbeRunner: EventSource {
   private var appArmorProfile: String?
 
   private static let cacheEntriesMax = 1024
-  /// The descriptors that the agent hands down, after the three standard ones.
+  /// The descriptors that the agent passes after the three standard ones.
   static let listenerDescriptor: Int32 = 3
   static let programDescriptor: Int32 = 4
 
@@ -31,13 +31,13 @@ public final class ProbeRunner: EventSource {
     listener = Socket(owning: Self.listenerDescriptor)
     cgroups = try ParentCgroup.discover()
     boot = try HostIdentity.bootID()
-    // A program that was started by a descriptor bears its number as a name.
+    // Otherwise a program that was executed through a descriptor has that number as its name.
     try Files.open("/proc/self/comm", .write).write("keelson")
   }
 
-  /// Serves until SIGTERM, which the agent's end sends too.
+  /// Runs until SIGTERM, which is also sent when the agent exits.
   public func run() throws(Errno) {
-    // A killed command that nobody reaps would keep its container from ending.
+    // An unreaped killed command would prevent its container from exiting.
     try Machine.becomeSubreaper()
     var isDone = false
     let signals = try SignalSource([.child, .terminate], loop: loop) { [self] signal in
@@ -53,7 +53,7 @@ public final class ProbeRunner: EventSource {
       guard let socket = try listener.acceptLocal() else { return }
       _ = try TCPConnection(local: socket, loop: loop, delegate: ProbeSession(runner: self))
     } catch {
-      // Rather than try again without end, make way: the agent turns to the supervisors.
+      // Exit instead of retrying forever. The agent falls back to the supervisors.
       Machine.exit(74)
     }
   }
@@ -65,7 +65,7 @@ public final class ProbeRunner: EventSource {
     let entry = try entry(for: request.command, in: target)
     try trying(to: "enter the container") { () throws(Errno) in
       let mainProcess = try ProcessDescriptor(pid: target.process.pid)
-      // The handle is on whoever has the pid now.
+      // The PID may have been reused, so check the identity after opening the handle.
       guard try target.process.isAlive(boot: boot) else { throw .noProcess }
       sessions[try session.start(entry, alongside: mainProcess, loop: loop).pid] = session
     }
@@ -107,7 +107,8 @@ public final class ProbeRunner: EventSource {
     return entry
   }
 
-  /// Only these paths are remembered: a container's variables would reach other containers' probes.
+  /// Only these paths are cached, because a cached environment would leak to other containers'
+  /// probes.
   private func groupFiles(of target: ProbeTarget, in directory: PodDirectory) -> [String] {
     if let cached = groupFiles[target.process] { return cached }
     if groupFiles.count == Self.cacheEntriesMax { groupFiles.removeAll() }
@@ -128,11 +129,11 @@ public final class ProbeRunner: EventSource {
   }
 }
 
-/// One command, from its request to its end. It is killed when the agent hangs up.
+/// The execution of one probe command. The command is killed when the agent disconnects.
 private final class ProbeSession: TCPConnectionDelegate {
   private let runner: ProbeRunner
   private var frames = SupervisorFrameReader()
-  /// Set once the request has come.
+  /// Set when the request is received.
   private var connection: TCPConnection?
   private var process: Process?
   private var output: ContainerOutput?
@@ -183,7 +184,7 @@ private final class ProbeSession: TCPConnectionDelegate {
   func congestionChanged(_ connection: TCPConnection) {}
 }
 
-/// One attempt of a container, as it is named to the runner in a request's `container`.
+/// Identifies one container attempt in the `container` field of a request to the probe runner.
 struct ProbeTarget {
   let uid: String
   let container: String

@@ -1,8 +1,8 @@
 import Base
 import Linux
 
-/// The agent's way to its `ProbeRunner`, which is started for the first command, and again after it
-/// has ended. For the loop's thread only.
+/// The agent's client for its `ProbeRunner`. It starts the runner for the first command, and again
+/// after the runner exits. Use it only on the loop's thread.
 final class ProbeRunnerClient {
   private let podsDirectory: String
   private var process: Process?
@@ -22,7 +22,7 @@ final class ProbeRunnerClient {
     if process?.pid == pid { process = nil }
   }
 
-  /// The socket listens before the runner exists, so nobody has to wait for its start.
+  /// Starts the runner. The socket is already listening, so clients need not wait for the start.
   private func start() throws(Errno) -> Process {
     let program = try Mounts.readOnlyView(of: "/proc/self/exe")
     let listener = try Socket.listen(atPath: socketPath)

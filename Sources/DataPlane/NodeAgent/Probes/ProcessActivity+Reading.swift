@@ -18,7 +18,7 @@ extension ProcessActivity {
     guard process.boot == boot, let status = try ProcessStatus.read(pid: process.pid),
       status.startTicks == process.startTicks, !status.isZombie
     else { return .exited }
-    // This holds for runc's init too, which is a fork until it executes the container's program.
+    // This also applies to runc's init, which is a fork until it executes the container's program.
     if !status.hasExecuted { return .paused }
     if ["R", "D"].contains(status.state) { return .busy }
     guard let group else { return .waiting }
@@ -31,7 +31,7 @@ extension ProcessActivity {
     // An exiting child leaves the cgroup before its parent wakes up.
     let children = try? Files.read("/proc/\(status.pid)/task/\(status.pid)/children").text
     let hasOthers = (children ?? "").split(byte: " ").contains { !threads.contains(Int32($0) ?? 0) }
-    // One of them may have started a child, and gone to sleep, after the list was read.
+    // A thread may have started a child and gone to sleep after the list was read.
     guard group.threads == threads else { return .busy }
     return hasOthers ? .waiting : .idle
   }

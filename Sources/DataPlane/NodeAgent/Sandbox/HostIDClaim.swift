@@ -1,19 +1,19 @@
 import Linux
 import NodeAgentCore
 
-/// A pod's claim to 65,536 user and group ids of the host, for its user namespace.
+/// A pod's allocation of 65,536 host user and group IDs for its user namespace.
 ///
-/// The claim is a link in /run that is named after the range and leads to the pod's record. Only
-/// one pod can make it, of whichever node or cluster. The record names the range and outlives a
-/// reboot, so that the pod gets the ids back that own its files.
+/// The claim is a link in /run that is named after the range and points to the pod's record. Only
+/// one pod, of any node or cluster, can create it. The record stores the range and survives a
+/// reboot, so that the pod gets the IDs that own its files again.
 struct HostIDClaim {
   let recordPath: String
   var claimsDirectory = "/run"
-  /// Range `n` begins at id `n` × 65,536. Neither useradd nor systemd hands these ranges out, and
-  /// they end below 2³¹, beyond which many programs fail.
+  /// Range `n` starts at ID `n` × 65,536. Neither useradd nor systemd allocates these ranges, and
+  /// they end below 2³¹, above which many programs fail.
   var ranges: Range<UInt16> = 0x7000..<0x7FFE
 
-  /// Claims a free range, or finds the one that the pod has.
+  /// Claims a free range, or returns the one that the pod already has.
   func ensure() throws(HostFailure) -> Range<UInt32> {
     let range = try trying(to: "allocate user IDs in \(claimsDirectory)", claimAny)
     guard let range else {
@@ -34,10 +34,11 @@ struct HostIDClaim {
       if try isOwned(range) { return range }
       if try claim(range) { return range }
     }
-    // A random start seldom meets the range of a pod that has just gone, or is not yet back.
+    // A random start rarely picks the range of a pod that was just deleted or has not restarted
+    // yet.
     let start = Int(Machine.randomWord() % UInt64(ranges.count))
     for range in [ranges.dropFirst(start), ranges.prefix(start)].joined() {
-      // The record comes first, so that no crash leaves a claim that nobody knows of.
+      // Write the record first, so that a crash never leaks an unrecorded claim.
       try Files.removeTree(recordPath)
       try Files.makeLink(recordPath, to: String(range))
       if try claim(range) { return range }
@@ -51,7 +52,8 @@ struct HostIDClaim {
     } != nil
   }
 
-  /// Files are compared, because the next command may spell the pod's folder differently.
+  /// Compares the files, not the paths, because another command may refer to the pod's directory by
+  /// a different path.
   private func isOwned(_ range: UInt16) throws(Errno) -> Bool {
     try ignoringErrno(.notFound) { () throws(Errno) in
       try Files.status(Files.linkTarget(claimPath(range)), followLinks: false)

@@ -3,16 +3,16 @@ import DNS
 import Linux
 import NodeAgentCore
 
-/// The parts of a sandbox that wait for its network: its addresses, and its device's sysctls.
+/// The sandbox setup that depends on the network: sysctls, `hosts` and `resolv.conf`.
 extension PodSandbox {
   private static let hostResolverPath = "/etc/resolv.conf"
-  /// systemd-resolved lists here the servers that its stub on 127.0.0.53 asks.
+  /// The file in which systemd-resolved lists the upstream servers of its stub on 127.0.0.53.
   private static let upstreamResolverPath = "/run/systemd/resolve/resolv.conf"
 
   var isCompleted: Bool { Files.exists(completedPath) }
 
-  /// Writes the sysctls, resolv.conf and hosts, once for each sandbox. A later call leaves alone
-  /// what the pod itself has changed since.
+  /// Writes the sysctls, resolv.conf and hosts once for each sandbox. Later calls do nothing, which
+  /// preserves the pod's own changes.
   func complete(
     _ sandbox: Sandbox, _ spec: SandboxSpec, addresses: [String], settings: NetworkSettings
   ) throws(HostFailure) {
@@ -37,7 +37,7 @@ extension PodSandbox {
     }
     try trying(to: "set sysctl \(sysctl.name) to \"\(sysctl.value)\"") { () throws(Errno) in
       try Namespaces.within(kind, at: namespacePath) { () throws(Errno) in
-        // The kernel stops reading where a value has more words than it wants.
+        // The kernel accepts only part of a value that has too many fields.
         let value = Bytes(sysctl.hostValue(users: sandbox.users) + "\n")
         guard try Files.open(sysctl.path, .write).writeSome(value) == value.count else {
           throw .invalid

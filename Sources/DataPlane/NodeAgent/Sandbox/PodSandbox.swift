@@ -3,22 +3,23 @@ import Linux
 import Netlink
 import NodeAgentCore
 
-/// Makes and removes what a pod's containers share, in the pod's folder `sandbox`:
+/// Creates and removes the resources that a pod's containers share, in the pod's `sandbox`
+/// directory:
 ///
 ///     net ipc uts user      namespaces, each mounted on its file
 ///     shm/                  the pod's /dev/shm
 ///     hostname hosts resolv.conf
-///     id                    a link to the sandbox's id; it says that all above is there
-///     completed             says that the sysctls, hosts and resolv.conf are written
+///     id                    a link to the sandbox ID; exists if all of the above do
+///     completed             exists once the sysctls, hosts and resolv.conf are written
 ///     host-ids              see `HostIDClaim`
 ///     attachment result     see `PodNetwork`
 ///     subnet_*              see `PrivateSubnets`
 ///
-/// Nothing is synced, since a loss of power takes the mounts too. All calls block.
+/// Nothing is synced, because a power failure also removes the mounts. All calls block.
 struct PodSandbox: Sendable {
   let path: String
 
-  /// The size that Docker chose, and that containerd kept.
+  /// The default of Docker and containerd.
   private static let sharedMemoryBytes = 64 << 20
 
   init(_ pod: PodDirectory) {
@@ -39,7 +40,8 @@ struct PodSandbox: Sendable {
     try trying(to: "create \(path)") { () throws(Errno) in try Files.makeDirectories(path) }
     var sandbox = layout(spec, hostIDs: spec.usesHostUsers ? nil : try hostIDs.ensure())
     return try trying(to: "create the pod sandbox in \(path)") { () throws(Errno) in
-      // A pod that shares everything with its host has no mount whose loss would show a reboot.
+      // The ID includes the boot ID, because a pod that shares all namespaces with the host has no
+      // mount whose absence would reveal a reboot.
       let boot = try Machine.bootID().filter(\.isHexDigit)
       let mounts = [
         sandbox.network, sandbox.ipc, sandbox.uts, sandbox.users?.path,
@@ -60,7 +62,8 @@ struct PodSandbox: Sendable {
     }
   }
 
-  /// Releases the namespaces, as a reboot would. The record of the ids that own the files stays.
+  /// Releases the namespaces, as a reboot would. The record of the host IDs that own the files is
+  /// kept.
   func release() throws(HostFailure) {
     guard Files.exists(path) else { return }
     try trying(to: "release the namespaces in \(path)") { () throws(Errno) in
@@ -77,7 +80,7 @@ struct PodSandbox: Sendable {
     try trying(to: "remove \(path)") { () throws(Errno) in try Mounts.removeTree(path) }
   }
 
-  /// Finds the network namespace of the sandbox `id`; nil where that sandbox stands no longer.
+  /// Returns the network namespace of the sandbox `id`, or nil if that sandbox no longer exists.
   func network(ofSandbox id: String) throws(HostFailure) -> String? {
     let currentID = try trying(to: "read \(idPath)", recordedID)
     return currentID == id && Mounts.isMountPoint(namespacePath(.network))

@@ -2,10 +2,10 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// Files about mounts, links and routes. They are written in place and never synced: the power
-/// failure that could lose one also takes what it is about.
+/// Reads and writes small state files that describe mounts, links and routes. They are written in
+/// place and never synced, because a power failure also removes what they describe.
 enum SmallFile {
-  /// Answers nil where the file does not exist.
+  /// Returns nil if the file does not exist.
   static func read(at path: String) throws(HostFailure) -> Bytes? {
     try trying(to: "read \(path)") { () throws(Errno) in
       try ignoringErrno(.notFound) { () throws(Errno) in try Files.read(path) }
@@ -22,7 +22,8 @@ enum SmallFile {
 
   static func write(_ bytes: Bytes, at path: String) throws(HostFailure) {
     try trying(to: "write \(path)") { () throws(Errno) in
-      // Emptying the file first would lose it in a crash, and make ext4 write it out at once.
+      // Truncating first would lose the contents in a crash, and make ext4 flush the file
+      // immediately.
       let file = try Files.open(path, [.write, .create])
       try file.write(bytes)
       try file.truncate(to: UInt64(bytes.count))

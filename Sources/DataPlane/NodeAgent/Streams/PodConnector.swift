@@ -2,7 +2,7 @@ import EventLoop
 import Linux
 import NodeAgentCore
 
-/// Makes connections into one pod: to its supervisor, and within its network.
+/// Opens connections into one pod: to its supervisor, or to ports in its network namespace.
 struct PodConnector {
   let directory: PodDirectory
   let loop: EventLoop
@@ -23,12 +23,12 @@ struct PodConnector {
     }
   }
 
-  /// Returns a connection that stands already.
+  /// Returns an established connection to the pod's supervisor.
   func connectToSupervisor(for delegate: any TCPConnectionDelegate) throws(Errno) -> TCPConnection {
     try TCPConnection(local: directory.connectToStreams(), loop: loop, delegate: delegate)
   }
 
-  /// Begins to connect as the pod's containers would. Returns nil where none of them runs.
+  /// Starts a connection from the pod's network namespace. Returns nil if no container is running.
   func connect(
     to address: SocketAddress, for delegate: any TCPConnectionDelegate
   ) throws -> TCPConnection? {
@@ -38,8 +38,8 @@ struct PodConnector {
         watermarks: Self.watermarks
       )
     }
-    // The orders say whether the pod shares the host's network. That a namespace is missing does
-    // not: a pod that has not begun, or is over, must not open the way to the host's own ports.
+    // Only the desired state shows whether the pod uses the host network. A missing namespace does
+    // not: a pod that has not started or has terminated must not give access to the host's ports.
     guard !runningContainers.isEmpty, let desiredState = try directory.readDesiredState() else {
       return nil
     }

@@ -3,10 +3,10 @@ import EventLoop
 import NodeAgentCore
 import Transport
 
-/// Runs one `StreamSession` between a client's connection and links into a pod. Each side is read
-/// only while the other takes what it is sent.
+/// Runs one `StreamSession` between a client's connection and the connections into a pod. It
+/// applies backpressure: each side is read only while the other is not congested.
 ///
-/// On the loop's thread only.
+/// Use it only on the loop's thread.
 final class SessionConnection {
   private var session: StreamSession
   private let connector: PodConnector
@@ -18,13 +18,13 @@ final class SessionConnection {
   private var idleCheck: RepeatingTimer?
 
   private enum Limits {
-    /// A kubelet's `streamingConnectionIdleTimeout`.
+    /// The kubelet's `streamingConnectionIdleTimeout`.
     static let idle = Duration.seconds(4 * 3600)
-    /// A client has this long to hang up once all has been said.
+    /// The time that a client has to disconnect after the session has finished.
     static let idleWhenFinished = Duration.seconds(300)
     static let idleCheck = Duration.seconds(60)
-    /// A client that lags behind is still heard, so that its Ctrl-C arrives. Only one that pings
-    /// and never reads piles up this much.
+    /// A slow client's input is still read below this limit, so that its Ctrl-C arrives. Only a
+    /// client that pings and never reads reaches it.
     static let unsentBytes = 4 << 20
   }
 
@@ -57,7 +57,7 @@ final class SessionConnection {
 
   private func perform(_ effect: StreamSession.Effect) {
     switch effect {
-    // Each message gets TLS records of its own; `ChannelRelay` says why.
+    // Each message gets its own TLS records; see `ChannelRelay` for the reason.
     case .send(let bytes): client?.send(bytes)
     case .link(let id, let command):
       if case .connect = command {

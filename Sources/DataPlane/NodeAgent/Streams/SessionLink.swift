@@ -3,27 +3,28 @@ import EventLoop
 import Linux
 import NodeAgentCore
 
-/// One connection into a pod, which carries out a session's commands.
+/// One connection into a pod, which executes a session's commands.
 ///
-///     connecting (to 127.0.0.1, then to ::1) -> connected -> gone
+///     connecting (to 127.0.0.1, then to ::1) -> connected -> closed
 ///
-/// On the loop's thread only.
+/// Use it only on the loop's thread.
 final class SessionLink {
   private let id: LinkID
   private let connector: PodConnector
-  /// Nil once the session has given the link up.
+  /// Nil after the session has disconnected the link.
   private weak var session: SessionConnection?
   private var connection: TCPConnection?
   private var isConnected = false
   private var isToSupervisor = false
   private var remainingAddresses: [SocketAddress] = []
   private var failures: [String] = []
-  /// Output waits here until it is known which address takes it.
+  /// Output that is buffered until a connection is established.
   private var pendingOutput = ByteBuffer()
   private var hasOutputEnded = false
 
-  /// The pod has this long to finish once the client has ended its side. kubectl says the same for
-  /// a client that is gone, and then drops what comes, for ever. containerd allows one second.
+  /// The time that the pod has to finish after the client has half-closed. kubectl also half-closes
+  /// when its own client has disconnected, and then discards data forever. containerd allows one
+  /// second.
   private static let halfOpenTimeout = Duration.seconds(10)
   /// The time that a command has to read the input of a client that has disconnected.
   private static let deliveryTimeout = Duration.seconds(3600)
@@ -42,7 +43,7 @@ final class SessionLink {
     self.session = session
   }
 
-  /// The session hears no event within this call.
+  /// Executes a command. Events are delivered to the session asynchronously.
   func perform(_ command: LinkCommand) {
     switch command {
     case .connect(.supervisor):
@@ -137,7 +138,8 @@ extension SessionLink: TCPConnectionDelegate {
     self.connection = nil
     guard let session else { return }
     switch reason {
-    // A server may accept and reset before this side has looked: it was reached all the same.
+    // A server may accept and reset the connection before this side polls it. It was still
+    // reachable.
     case .failed(let errno) where !isConnected && errno != .connectionReset:
       connectFailed(connection.peerAddress, because: "\(errno)")
     case .connectTimedOut: connectFailed(connection.peerAddress, because: "connection timed out")

@@ -2,16 +2,16 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// The supervisor's own files for a container's present attempt, in `<pod>/run/<container>`.
+/// The supervisor's files for a container's current attempt, in `<pod>/run/<container>`.
 ///
-/// The folder is made before anything else of an attempt and removed after everything else, so its
-/// presence tells a later supervisor that there is something to adopt or to sweep. Nothing in it is
-/// synced: it describes processes, which a loss of power ends as well.
+/// The directory is created first and removed last, so its presence shows a later supervisor that
+/// there is something to adopt or clean up. Nothing in it is synced, because it describes
+/// processes, which a power failure also terminates.
 struct AttemptDirectory {
   let pod: PodDirectory
   let container: String
 
-  /// Every such folder of a pod.
+  /// Returns all attempt directories of a pod.
   static func all(in pod: PodDirectory) throws(Errno) -> [AttemptDirectory] {
     guard Files.exists(pod.attemptsPath) else { return [] }
     return try Files.list(pod.attemptsPath).map { AttemptDirectory(pod: pod, container: $0) }
@@ -19,10 +19,10 @@ struct AttemptDirectory {
 
   var path: String { "\(pod.attemptsPath)/\(container)" }
   var exists: Bool { Files.exists(path) }
-  /// The folder of runc's state; a process of the host has none.
+  /// runc's state directory. A host process has none.
   var runcRoot: String { path + "/runc" }
   var terminationLog: String { path + "/termination-log" }
-  /// Holds the container's input or terminal open while the pod has no supervisor.
+  /// The process that keeps the container's stdin or terminal open while the pod has no supervisor.
   var stdinHolder: PauseProcess { PauseProcess(file: path + "/keeper") }
 
   /// The container's ID and the program of its OCI runtime. It is nil for a host process, and for a
@@ -45,7 +45,8 @@ struct AttemptDirectory {
 
   func fifo(_ stream: CRILogEncoder.Stream) -> String { "\(path)/\(stream.rawValue)" }
 
-  /// The note lies outside the folder, because the record is saved only after the sweep.
+  /// The exit record is outside the directory, because the observed state is saved only after the
+  /// cleanup.
   private var exitRecordPath: String { "\(pod.path)/exits/\(container)" }
 
   func write(_ record: ExitRecord) throws(Errno) {
@@ -58,14 +59,13 @@ struct AttemptDirectory {
   }
 
   var lastExitRecord: ExitRecord? {
-    // There is no note if nothing has exited since the host started.
+    // There is no record if nothing has exited since the host started.
     try? ExitRecord(decoding: Files.read(exitRecordPath))
   }
 }
 
 extension Files {
-  /// Replaces a file so that readers see the old contents or the new ones, whoever is killed. After
-  /// a loss of power the file may be empty.
+  /// Replaces a file atomically, without syncing it. After a power failure, the file may be empty.
   static func replaceUnsynced(_ path: String, with bytes: Bytes) throws(Errno) {
     let temporaryPath = "\(path).\(Machine.processID)"
     try open(temporaryPath, [.write, .create, .truncate]).write(bytes)

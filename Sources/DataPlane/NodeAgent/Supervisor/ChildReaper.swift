@@ -1,17 +1,19 @@
 import Base
 import Linux
 
-/// Reaps every child of a subreaper, and tells those who wait for one. No child may be left out:
-/// the first process of a PID namespace cannot end while another one in it is a zombie.
+/// Reaps all children of a subreaper, and notifies their watchers. Every child must be reaped,
+/// because the init process of a PID namespace cannot exit while the namespace contains a zombie.
 final class ChildReaper {
   private var handlers: [Int32: (ProcessExit) -> Void] = [:]
-  /// The latest ends that nobody waited for: a process may end before runc has told its pid.
+  /// The most recent exits that had no watcher. A process may exit before runc has reported its
+  /// PID.
   private var unclaimed: [(pid: Int32, exit: ProcessExit)] = []
 
   private static let unclaimedMax = 256
 
-  /// `handler` runs once, and within this call if the child was reaped already. Else it runs before
-  /// the child is reaped: if this process is killed meanwhile, its own parent inherits the end.
+  /// `handler` is called once, synchronously if the child was already reaped. Otherwise it is
+  /// called before the child is reaped, so if this process is killed meanwhile, its parent inherits
+  /// the exit status.
   func watch(_ pid: Int32, _ handler: @escaping (ProcessExit) -> Void) {
     if let earlier = unclaimed.last(where: { $0.pid == pid }), !Files.exists("/proc/\(pid)") {
       return handler(earlier.exit)
@@ -23,8 +25,7 @@ final class ChildReaper {
     handlers[pid] = nil
   }
 
-  /// To be called on SIGCHLD, on the main thread. `other` hears of the children that nobody
-  /// watches.
+  /// Call this on SIGCHLD, on the main thread. `other` is called for children that have no watcher.
   func reap(other: (Int32, ProcessExit) -> Void = { _, _ in }) {
     while let (child, exit) = Process.peekExitedChild() {
       if let handler = handlers.removeValue(forKey: child.pid) {

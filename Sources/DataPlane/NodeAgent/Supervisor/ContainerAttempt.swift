@@ -4,7 +4,7 @@ import Linux
 import NodeAgentCore
 import Objects
 
-/// One attempt of one container, from its spawn or adoption to its sweep.
+/// One attempt (run) of one container, from its creation or adoption until its cleanup.
 final class ContainerAttempt {
   private let spec: ContainerSpec
   private let number: Int
@@ -13,9 +13,9 @@ final class ContainerAttempt {
   private let driver: any ContainerDriver
   private let streams: ContainerStreams
   private let report: (PodSupervision.Event) -> Void
-  /// The first process, as long as it is watched.
+  /// The container's main process, while it is monitored.
   private var process: ProcessIdentity?
-  /// These two watch an adopted process, which is no child.
+  /// These two monitor an adopted process, which is not a child.
   private var watcher: ProcessWatcher?
   private var handle: ProcessDescriptor?
   private var commands: [Command] = []
@@ -26,7 +26,7 @@ final class ContainerAttempt {
     weak var process: ExecProcess?
   }
 
-  /// The code that attached clients get for an end that nobody saw.
+  /// The exit code that attached clients get if the exit was not observed.
   private static let unknownCode: Int32 = 137
 
   init(
@@ -49,11 +49,11 @@ final class ContainerAttempt {
     }
   }
 
-  // MARK: - Beginning
+  // MARK: - Starting
 
   /// Reports `spawned` or `startFailed`, unless it throws.
   func spawn(in pod: PodStateSnapshot) throws(HostFailure) {
-    // The last sweep has failed.
+    // The previous cleanup failed.
     if directory.exists { try ContainerCleanup.remove(directory, process: nil, boot: context.boot) }
     let stdio = try trying(to: "create the container's standard streams") { () throws(Errno) in
       try Files.makeDirectories(directory.path)
@@ -79,7 +79,7 @@ final class ContainerAttempt {
     }
   }
 
-  /// Takes over the process that a lost supervisor has recorded.
+  /// Adopts a process that a previous supervisor recorded.
   func adopt(_ orphan: ProcessIdentity) throws(Errno) -> PodSupervision.RecoveredContainer {
     do throws(Errno) {
       try streams.reconnect()
@@ -91,7 +91,8 @@ final class ContainerAttempt {
       process = orphan
       return .alive
     } catch {
-      // Without fifos it is being swept, or an earlier release gave it pipes that are broken now.
+      // Missing FIFOs mean that it is being cleaned up, or that an earlier release gave it pipes,
+      // which are now broken.
       guard error == .noProcess || error == .notFound else { throw error }
       let end =
         try orphan.hasExecuted() ? exitStatus(of: orphan) : directory.recordedExit(of: orphan)
@@ -126,7 +127,7 @@ final class ContainerAttempt {
     return parts.map { Hex.digits($0) }.joined()
   }
 
-  // MARK: - While it runs
+  // MARK: - Running
 
   func send(_ signal: PodSupervision.StopSignal) {
     guard let process else { return }
@@ -159,9 +160,9 @@ final class ContainerAttempt {
     try command.start(request, by: driver)
   }
 
-  // MARK: - Ending
+  // MARK: - Exiting
 
-  /// The zombie is read before the note, because the agent writes the note before it reaps.
+  /// Reads the zombie before the exit record, because the agent writes that record before it reaps.
   private func exitStatus(of orphan: ProcessIdentity) -> ProcessExitStatus? {
     let unreaped = Process.exit(ofZombie: orphan.pid, startTicks: orphan.startTicks)
     return directory.recordedExit(of: orphan)
@@ -187,7 +188,7 @@ final class ContainerAttempt {
     return end
   }
 
-  /// Releases all resources and stops reporting; `ContainerCleanup` does the rest.
+  /// Releases all resources and stops reporting. `ContainerCleanup` does the remaining cleanup.
   func close() {
     if let process { context.children.unwatch(process.pid) }
     watcher?.cancel()

@@ -2,10 +2,10 @@ import Base
 import Linux
 public import NodeAgentCore
 
-/// Removes what containers leave on their host: processes, control groups, root file systems and
-/// runc's state. It blocks, needs only the pod's folder, and may be repeated from any point.
+/// Removes what containers leave on the host: processes, cgroups, root file systems and runc's
+/// state. It blocks, needs only the pod's directory, and is idempotent.
 public enum ContainerCleanup {
-  /// Removes those of all containers. No supervisor may hold the pod.
+  /// Cleans up all containers of a pod. No supervisor may hold the pod's lock.
   public static func remove(_ pod: PodDirectory) throws(HostFailure) {
     let (boot, directories) = try trying(to: "inspect \(pod.path)") { () throws(Errno) in
       (try HostIdentity.bootID(), try AttemptDirectory.all(in: pod))
@@ -20,7 +20,7 @@ public enum ContainerCleanup {
     try ContainerCgroups(pod).removeAll()
   }
 
-  /// Removes those of one attempt. `process` is its first one, where that is known.
+  /// Cleans up one attempt. `process` is its main process, if known.
   static func remove(
     _ directory: AttemptDirectory, process: ProcessIdentity?, boot: String
   ) throws(HostFailure) {
@@ -31,13 +31,13 @@ public enum ContainerCleanup {
     }
     try trying(to: "remove \(directory.path)") { () throws(Errno) in
       try directory.stdinHolder.terminate(boot: boot)
-      // A runc that was killed may have left its own program mounted there.
+      // A killed runc may have left its own executable mounted there.
       try Mounts.removeTree(directory.path)
     }
   }
 
   private static func recordedProcesses(of pod: PodDirectory) -> [String: ProcessIdentity] {
-    // A broken record must not keep the pod for ever: control groups name its processes too.
+    // A corrupt state file must not block the pod forever. The cgroups also list its processes.
     (try? pod.readObservedState()?.containers.reduce(into: [:]) {
       $0[$1.name] = $1.running?.process
     }) ?? [:]

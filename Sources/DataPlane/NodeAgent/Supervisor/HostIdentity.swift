@@ -2,9 +2,9 @@ public import Base
 public import Linux
 public import NodeAgentCore
 
-/// What names this host's present life.
+/// Identifies the current boot of this host.
 public enum HostIdentity {
-  /// The kernel's random name of this boot.
+  /// Returns the kernel's random boot ID.
   public static func bootID() throws(Errno) -> String { try Machine.bootID() }
 }
 
@@ -16,16 +16,16 @@ extension ProcessIdentity {
       pid: status.pid, startTicks: status.startTicks, boot: try HostIdentity.bootID())
   }
 
-  /// Whether this very process lives; a zombie does not. `boot` is the present one.
+  /// Whether this exact process is running and is not a zombie. `boot` is the current boot ID.
   public func isAlive(boot: String) throws(Errno) -> Bool {
     guard boot == self.boot, let status = try ProcessStatus.read(pid: pid) else { return false }
     return status.startTicks == startTicks && !status.isZombie
   }
 
-  /// One line with pid, start time and boot, for files that name a process.
+  /// The PID, start time and boot ID as one line, for PID files.
   public var line: Bytes { Bytes("\(pid) \(startTicks) \(boot)\n") }
 
-  /// Nil where the text is no such line.
+  /// Parses a line in the format of `line`. Returns nil if it is invalid.
   public init?(line: Bytes) {
     let fields = line.text.split(whereSeparator: { $0 == " " || $0 == "\n" })
     guard fields.count == 3, let pid = Int32(fields[0]), pid > 1, let ticks = UInt64(fields[1])
@@ -35,7 +35,7 @@ extension ProcessIdentity {
     self.init(pid: pid, startTicks: ticks, boot: String(fields[2]))
   }
 
-  /// What a file names; nil where there is none or it is torn.
+  /// Reads a PID file. Returns nil if it is missing or corrupt.
   public static func read(_ path: String) -> ProcessIdentity? {
     // The file is missing before the first start and after a clean stop.
     try? ProcessIdentity(line: Files.read(path))

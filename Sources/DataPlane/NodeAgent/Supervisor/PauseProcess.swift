@@ -2,14 +2,15 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// A process that only holds something for a pod and outlives its supervisor: the shared PID
-/// namespace, or a container's input. A file names it before it is let go, so it never leaks.
+/// A process that only keeps a pod's resource alive and outlives its supervisor: the shared PID
+/// namespace, or a container's stdin. Its PID file is written before it is started, so it never
+/// leaks.
 struct PauseProcess {
   let file: String
 
   private static let exitTimeout = Duration.seconds(2)
 
-  /// Starts it unless it lives, and answers its pid.
+  /// Starts the process unless it is running, and returns its PID.
   @discardableResult
   func ensure(_ specification: PauseSpecification, boot: String) throws(Errno) -> Int32 {
     if let recorded = ProcessIdentity.read(file), try recorded.isAlive(boot: boot) {
@@ -20,7 +21,7 @@ struct PauseProcess {
     return try gated.resume().pid
   }
 
-  /// The descriptor that it keeps open; nil where it has ended.
+  /// Returns a copy of the descriptor that the process keeps open, or nil if it has exited.
   func heldDescriptor(boot: String) throws(Errno) -> SharedDescriptor? {
     guard let recorded = ProcessIdentity.read(file), try recorded.isAlive(boot: boot),
       let handle = try recorded.handle(boot: boot)
@@ -28,7 +29,7 @@ struct PauseProcess {
     return SharedDescriptor(try handle.copyDescriptor(0))
   }
 
-  /// Kills it, with all that runs in its namespace, and waits for that.
+  /// Kills the process and everything in its namespace, and waits for it to exit.
   func terminate(boot: String) throws(Errno) {
     guard let recorded = ProcessIdentity.read(file) else { return }
     try recorded.signal(.kill, boot: boot)
@@ -37,6 +38,6 @@ struct PauseProcess {
 }
 
 extension PodDirectory {
-  /// The first process of the namespace that `shareProcessNamespace` asks for.
+  /// The init process of the PID namespace for `shareProcessNamespace`.
   var pause: PauseProcess { PauseProcess(file: path + "/pause") }
 }

@@ -13,9 +13,9 @@ extension PodDirectoryError {
   }
 }
 
-/// Replaces damaged state files. Each is kept as `<name>.damaged`.
+/// Replaces corrupt state files. Each is preserved as `<name>.damaged`.
 extension PodDirectory {
-  /// Reads a file, and returns nil if it is damaged.
+  /// Reads a file, and returns nil if it is corrupt.
   static func unlessCorrupt<Value>(_ read: () throws(PodDirectoryError) -> Value?)
     throws(PodDirectoryError) -> Value?
   {
@@ -25,8 +25,8 @@ extension PodDirectory {
     }
   }
 
-  /// Reads the desired pod. A pod that has begun is left as it is until its spec is known again,
-  /// since stopping it would delete its volumes.
+  /// Reads the pod's spec. If it is lost, a started pod is left unchanged until the spec is known
+  /// again, because stopping it would delete its volumes.
   func recoverSpec(logger: Logger) throws(PodDirectoryError) -> StoredPodSpec? {
     let found = try Self.unlessCorrupt(readSpec)
     guard found?.value.isEmpty != false, hasStarted else { return found }
@@ -34,8 +34,8 @@ extension PodDirectory {
     return .unknown
   }
 
-  /// Reads the record. A damaged or missing one is replaced by `lastKnown`, or else rebuilt from
-  /// the orders. No other process may supervise the pod.
+  /// Reads the observed state. If it is corrupt or missing, it is replaced by `lastKnown`, or else
+  /// rebuilt from the desired state. No other process may supervise the pod.
   func recoverObservedState(lastKnown: ObservedPodState? = nil, logger: Logger)
     throws(PodDirectoryError)
     -> ObservedPodState?
@@ -55,8 +55,8 @@ extension PodDirectory {
     return replacement
   }
 
-  /// Reads the orders. If those of a pod that has begun are lost, its containers have no spec any
-  /// more. The supervisor is then replaced, and the next one stops them.
+  /// Reads the desired state. If that of a started pod is lost, its containers no longer have a
+  /// spec. The supervisor is then replaced, and the next one stops them.
   func recoverDesiredState(after observedState: ObservedPodState?, logger: Logger)
     throws(PodDirectoryError)
     -> DesiredPodState?
@@ -82,8 +82,8 @@ extension PodDirectory {
     return empty
   }
 
-  /// Keeps a file for diagnosis. It stays in place until it is replaced, because a missing record
-  /// means that no container has started.
+  /// Saves a copy of a file for diagnosis. The original stays until it is replaced, because a
+  /// missing observed state means that no container has started.
   func saveCorruptCopy(_ name: String, logger: Logger) {
     let (file, copy) = ("\(path)/\(name)", "\(path)/\(name).damaged")
     logger.warn("recreating a damaged or missing pod state file", ["path": file])

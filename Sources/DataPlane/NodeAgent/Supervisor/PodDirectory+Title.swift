@@ -2,7 +2,7 @@ import JSON
 import NodeAgentCore
 
 extension PodDirectory {
-  /// Names the pod for people, as `pod shop/web`. A folder that cannot be read is named itself.
+  /// A display name such as `pod shop/web`, or the path if the directory cannot be read.
   public var title: String {
     do {
       guard let value = try readSpec()?.value, let meta = try JSONValue(parsing: value)["metadata"],

@@ -2,7 +2,7 @@ import Base
 public import Linux
 public import NodeAgentCore
 
-/// What went wrong with a file of a pod's folder, and with which.
+/// An error in accessing a file in a pod's directory, with the file's path.
 public enum PodDirectoryError: Error, Equatable, Sendable, CustomStringConvertible {
   case system(path: String, Errno)
   case contents(path: String, PodFileError)
@@ -20,18 +20,18 @@ public enum PodDirectoryError: Error, Equatable, Sendable, CustomStringConvertib
   }
 }
 
-/// A pod's folder on its node:
+/// A pod's state directory on its node:
 ///
-///     desired         what the store said last, by the agent
-///     orders          what the supervisor is to do, by the agent
-///     record          what it did, by the supervisor, which alone holds `lock`
+///     desired         the pod object as last read from the store; written by the agent
+///     orders          the `DesiredPodState` for the supervisor; written by the agent
+///     record          the `ObservedPodState`; written by the supervisor, which holds `lock`
 ///     streams         the supervisor's socket
-///     logging         the `PodLogSettings`, by the agent
+///     logging         the `PodLogSettings`; written by the agent
 ///     logs/<container>/<attempt>.log, usually a link (see `PodLogFiles`)
 ///
-/// Each file is replaced as a whole, so a crash leaves the old one or the new one. Until the pod
-/// has begun, the agent does not wait for the disk: nothing has run, and a pod that a loss of power
-/// wipes out comes again from the store. The supervisor syncs all of it before anything runs.
+/// Each file is replaced atomically. Until the pod has started, the agent does not sync: nothing
+/// has run yet, and a pod that is lost in a power failure is read from the store again. The
+/// supervisor syncs all files before anything runs.
 public struct PodDirectory: Hashable, Sendable {
   public let path: String
   public let uid: String
@@ -45,19 +45,18 @@ public struct PodDirectory: Hashable, Sendable {
   var streamsPath: String { path + "/streams" }
   var supervisorLogPath: String { path + "/supervisor.log" }
   var logSettingsPath: String { path + "/logging" }
-  /// Holds an `AttemptDirectory` for each container.
+  /// The directory that contains an `AttemptDirectory` for each container.
   var attemptsPath: String { path + "/run" }
-  /// Holds a folder for each `runc exec` that is under way.
+  /// The directory that contains a subdirectory for each `runc exec` in progress.
   var callsPath: String { path + "/calls" }
   public static let desiredStateFileName = "orders"
   public static let observedStateFileName = "record"
   public static let lockName = "lock"
 
-  /// A name that is unique on the host, also where agents of several nodes share it: folders
-  /// differ.
+  /// A name that is unique on the host even if several nodes share it, because their paths differ.
   var hostWideName: String { "\(uid)-\(String(CRC32C.checksum(Bytes(path)), radix: 16))" }
 
-  /// The like for one container; it names the control group of a host's process.
+  /// Returns a host-wide unique name for a container, used for the cgroup of a host process.
   func cgroupName(container: String) -> String { "\(hostWideName)-\(container)" }
 
   /// The log file of one attempt of a container, or a link to that file.
@@ -67,7 +66,7 @@ public struct PodDirectory: Hashable, Sendable {
 
   public func readSpec() throws(PodDirectoryError) -> StoredPodSpec? {
     guard let (path, bytes) = try read("desired") else { return nil }
-    // It counts as gone, so it is torn down unless the store wants it.
+    // A torn file counts as a deleted pod, which is torn down unless the store still has it.
     if isTorn(bytes) { return StoredPodSpec(revision: 0, isKeyDeleted: true, value: Bytes()) }
     do throws(PodFileError) {
       return try StoredPodSpec(decoding: bytes)
@@ -100,10 +99,10 @@ public struct PodDirectory: Hashable, Sendable {
     try write("desired", spec.encoded)
   }
 
-  /// Writes the orders and wakes the supervisor.
+  /// Writes the desired state and notifies the supervisor.
   public func write(_ desiredState: DesiredPodState) throws(PodDirectoryError) {
     try write(Self.desiredStateFileName, desiredState.encoded)
-    // A pod that was given up stays so, although it may never get a record.
+    // A failed pod must stay failed, although it may never get an observed state.
     if desiredState.failure != nil { try sync() }
     try notifySupervisor()
   }
@@ -120,8 +119,8 @@ public struct PodDirectory: Hashable, Sendable {
     }
   }
 
-  /// Removes the directory and the pod's logs. `desired` is removed first, so that the pod is not
-  /// recovered after a crash.
+  /// Removes the directory and the pod's logs. The spec file is removed first, so that the pod is
+  /// not recovered after a crash.
   func remove() throws(Errno) {
     try Files.removeTree(path + "/desired")
     // A read-only /var/log must not prevent the removal. The next agent removes orphaned logs.
@@ -130,7 +129,7 @@ public struct PodDirectory: Hashable, Sendable {
     try logRemoval.get()
   }
 
-  /// Makes the folder and the agent's files in it durable.
+  /// Makes the directory and the agent's files in it durable.
   func sync() throws(PodDirectoryError) {
     do throws(Errno) {
       for file in ["\(path)/desired", "\(path)/\(Self.desiredStateFileName)"]
@@ -144,10 +143,11 @@ public struct PodDirectory: Hashable, Sendable {
     }
   }
 
-  /// Whether a supervisor holds the lock. Asking takes the lock for a moment where it is free.
+  /// Whether a supervisor holds the lock. If the lock is free, the check briefly acquires it.
   public func isSupervised() throws(PodDirectoryError) -> Bool {
     do throws(Errno) {
-      // Opened for reading: closing it must not look like a supervisor's end to a watch.
+      // Open it read-only, so that a directory watch does not mistake the close for a supervisor's
+      // exit.
       let lock = try Files.open(lockPath, .read)
       return try !lock.tryLock(exclusive: false)
     } catch {
@@ -156,8 +156,8 @@ public struct PodDirectory: Hashable, Sendable {
     }
   }
 
-  /// The living process that the lock's file names. It is nil while the lock changes hands, and it
-  /// means nothing where the lock is free, since a pid is used again.
+  /// Returns the running process whose PID is in the lock file. It is nil while the lock changes
+  /// owners, and meaningless if the lock is free, because PIDs are reused.
   public func lockHolder() throws(Errno) -> ProcessStatus? {
     do throws(Errno) {
       guard let pid = Int32(try Files.read(lockPath).text.prefix { $0.isNumber }),
@@ -170,30 +170,30 @@ public struct PodDirectory: Hashable, Sendable {
     }
   }
 
-  /// Begins a session of `SupervisorFrame`s; fails where no supervisor listens.
+  /// Opens a session of `SupervisorFrame`s. Throws if no supervisor is listening.
   public func connectToStreams() throws(Errno) -> Socket {
     try Socket.connect(toPath: streamsPath)
   }
 
-  /// Makes the supervisor read the orders.
+  /// Makes the supervisor reload the desired state.
   func notifySupervisor() throws(PodDirectoryError) {
     do throws(Errno) {
       _ = try connectToStreams()
     } catch {
-      // One that starts later reads them first of all, one of an earlier release watches the
-      // folder, and one with a full queue has been rung for already.
+      // A supervisor that starts later reads the state at startup, one of an earlier release
+      // watches the directory, and one with a full queue has already been notified.
       if [.notFound, .connectionRefused, .wouldBlock].contains(error) { return }
       throw .system(path: streamsPath, error)
     }
   }
 
-  /// Whether a supervisor has made an attempt's folder or a record, either of which it follows
-  /// with its only sync of the agent's files.
+  /// Whether a supervisor has created an attempt directory or the observed state. It syncs the
+  /// agent's files only once, right after that.
   var hasStarted: Bool {
     Files.exists(attemptsPath) || Files.exists("\(path)/\(Self.observedStateFileName)")
   }
 
-  /// Whether the power went before the file was synced, which leaves it empty or with holes.
+  /// Whether a power failure before the sync left the file empty or with holes.
   private func isTorn(_ bytes: Bytes) -> Bool {
     bytes.isEmpty || bytes[0] == 0 || bytes[bytes.count - 1] == 0
   }
@@ -218,7 +218,7 @@ public struct PodDirectory: Hashable, Sendable {
     } catch {
       throw .system(path: file, error)
     }
-    // The supervisor has just begun, and may have synced the file before this one.
+    // The supervisor has just started, and may have synced the previous version of this file.
     if hasStarted { try sync() }
   }
 }

@@ -3,9 +3,10 @@ public import EventLoop
 public import Linux
 import NodeAgentCore
 
-/// The one process that starts, watches and ends a pod's containers, as `PodSupervision` decides.
-/// It outlives the node agent and talks to it through files: `orders` in, `record` out (see
-/// `PodDirectory`). It has one thread, and sleeps while its containers are silent.
+/// The per-pod process that starts, monitors and stops the pod's containers, as `PodSupervision`
+/// decides. It outlives the node agent and communicates with it through files: it reads the desired
+/// state and writes the observed state (see `PodDirectory`). It has one thread, and sleeps while
+/// its containers produce no output.
 public final class PodSupervisor {
   private let context: SupervisorContext
   private let lock: FileDescriptor
@@ -14,16 +15,16 @@ public final class PodSupervisor {
   private var isDirectorySynced = false
   private var isDone = false
 
-  /// Why no supervisor runs; each has an exit code of its own.
+  /// The reason why a supervisor cannot run. It determines the exit code.
   public enum Failure: Error {
     /// Another supervisor holds the lock.
     case locked
     case directory(PodDirectoryError)
     case system(String, Errno)
-    /// A container that a lost supervisor left cannot be taken over; it runs on.
+    /// A container of a previous supervisor cannot be adopted. It keeps running.
     case adoption(container: String, cause: String)
 
-    /// The exit code, as sysexits.h numbers them.
+    /// The exit code, from sysexits.h.
     public var exitCode: Int32 {
       switch self {
       case .locked: 75
@@ -42,14 +43,15 @@ public final class PodSupervisor {
     }
   }
 
-  /// How long a node that goes down waits for its processes.
+  /// How long a node shutdown waits for the pod's processes.
   private static let shutdownGraceMilliseconds: Int64 = 10_000
-  /// How long clients may take to read the last output of a pod that has ended.
+  /// How long clients may take to read the last output of a terminated pod.
   private static let drainTimeout = Duration.seconds(5)
-  /// How long the copy of runc is used. Each agent makes a new one, and old pods must not keep all.
+  /// How long the copy of runc is used. Each agent creates a new copy, and old pods must not keep
+  /// them all in memory.
   private static let runcCopyLifetime = Duration.seconds(10)
 
-  /// Takes the pod's lock, or fails at once. Call it before any other thread is started.
+  /// Acquires the pod's lock, or fails without waiting. Call it before any other thread is started.
   public init(directory: PodDirectory, runc: RuncCopy, loop: EventLoop, logger: Logger)
     throws(Failure)
   {
@@ -62,7 +64,8 @@ public final class PodSupervisor {
       throw .system("cannot start the pod supervisor in \(directory.path)", error)
     }
     guard try Self.acquire(lock, of: directory) else { throw .locked }
-    // Only now: until it ended, the supervisor before this one may still have written.
+    // Read the state only after locking, because the previous supervisor may write it until it
+    // exits.
     do throws(PodDirectoryError) {
       host = CoreHost(
         PodSupervision(
@@ -74,10 +77,10 @@ public final class PodSupervisor {
     host.setEffectHandler { [weak self] in self?.perform($0) }
   }
 
-  /// Takes the lock, and writes this process's pid into its file. It tries for half a second: an
-  /// agent that asks for the lock's state holds it for a moment, and so does a child of a killed
-  /// supervisor until its exec. It never waits for a living supervisor: if that one were told to
-  /// end, this one would take its place unnoticed, on a node that is going down.
+  /// Acquires the lock, and writes this process's PID to the lock file. It retries for half a
+  /// second, because an agent that checks the lock holds it briefly, as does a killed supervisor's
+  /// child until its exec. It never waits for a running supervisor: if that one were stopped for a
+  /// node shutdown, this one would replace it unnoticed.
   private static func acquire(
     _ lock: borrowing FileDescriptor, of directory: PodDirectory
   ) throws(Failure) -> Bool {
@@ -95,7 +98,7 @@ public final class PodSupervisor {
     }
   }
 
-  /// Serves until nothing runs and nothing is expected.
+  /// Runs until no container is running and none is expected to start.
   public func run() throws(Failure) {
     let port: SupervisorStreamListener
     let leftovers: [AttemptDirectory]
@@ -218,7 +221,7 @@ public final class PodSupervisor {
       }
       try attempt.spawn(in: pod)
       attempts[spec.name] = attempt
-      // While runc makes the container this costs no time.
+      // This overlaps with runc's creation of the container, so it adds no delay.
       context.tryOrLog("flush the pod directory to disk", syncDirectory)
     } catch {
       host.enqueue(.startFailed(name: spec.name, attempt: number, message: error.message))
@@ -242,10 +245,11 @@ public final class PodSupervisor {
     }
   }
 
-  /// Makes the record durable. On a full disk it waits: to go on would risk a second start.
+  /// Saves the observed state durably. On a full disk it retries, because continuing could start a
+  /// container twice.
   ///
-  /// A start waits for the save before its gate opens: without it, a pod that is never to be
-  /// restarted would run again after a loss of power.
+  /// A process executes only after the save. Otherwise a pod that must never restart could run
+  /// again after a power failure.
   private func save() {
     while true {
       do throws(PodDirectoryError) {
@@ -260,13 +264,13 @@ public final class PodSupervisor {
     }
   }
 
-  /// Makes the agent's files durable. Once the pod has begun, the agent syncs what it writes.
+  /// Makes the agent's files durable. Once the pod has started, the agent syncs its own writes.
   private func syncDirectory() throws(PodDirectoryError) {
     if !isDirectorySynced { try context.directory.sync() }
     isDirectorySynced = true
   }
 
-  /// A time in which nothing else happens.
+  /// Blocks the thread, without processing any events.
   private static func pause(milliseconds: Int32) {
     do throws(Errno) {
       var epoll = try Epoll()

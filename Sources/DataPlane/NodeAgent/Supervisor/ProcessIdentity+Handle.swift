@@ -3,34 +3,34 @@ import Linux
 import NodeAgentCore
 
 extension ProcessIdentity {
-  /// Names a child, which keeps its pid until it is reaped.
+  /// Identifies a child process, whose PID is not reused until it is reaped.
   init(ofChild pid: Int32, boot: String) throws(Errno) {
     guard let status = try ProcessStatus.read(pid: pid) else { throw .noProcess }
     self.init(pid: pid, startTicks: status.startTicks, boot: boot)
   }
 
-  /// A handle on this very process, which may be a zombie; nil once it was reaped.
+  /// Returns a handle to this exact process, which may be a zombie, or nil if it was reaped.
   func handle(boot: String) throws(Errno) -> ProcessDescriptor? {
     guard boot == self.boot else { return nil }
     do throws(Errno) {
       let handle = try ProcessDescriptor(pid: pid)
-      // The handle is on whoever has the pid now.
+      // The PID may have been reused, so check the start time after opening the handle.
       guard try ProcessStatus.read(pid: pid)?.startTicks == startTicks else { return nil }
       return handle
     } catch {
-      // The last two say that the number is a thread's by now.
+      // The last two errors mean that the PID now belongs to a thread.
       guard [.noProcess, .invalid, .notFound].contains(error) else { throw error }
       return nil
     }
   }
 
-  /// Signals this very process; it is no error if it has ended.
+  /// Signals this exact process. It is not an error if it has exited.
   func signal(_ signal: Signal, boot: String) throws(Errno) {
     guard let handle = try handle(boot: boot) else { return }
     try ignoringErrno(.noProcess) { () throws(Errno) in try handle.signal(signal) }
   }
 
-  /// Blocks until it has ended; false where it still lives after the limit.
+  /// Blocks until the process exits. Returns false if it is still running after `timeout`.
   func waitForExit(within timeout: Duration, boot: String) throws(Errno) -> Bool {
     guard let handle = try handle(boot: boot) else { return true }
     var epoll = try Epoll()
@@ -40,7 +40,7 @@ extension ProcessIdentity {
     return !events.isEmpty
   }
 
-  /// Whether it has not been reaped and got past its gate, so that its code is its program's.
+  /// Whether the process is unreaped and has called exec, so that its exit code is its program's.
   func hasExecuted() throws(Errno) -> Bool {
     guard let status = try ProcessStatus.read(pid: pid) else { return false }
     return status.startTicks == startTicks && status.hasExecuted

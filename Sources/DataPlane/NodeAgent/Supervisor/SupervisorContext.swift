@@ -1,7 +1,7 @@
 import EventLoop
 import NodeAgentCore
 
-/// The things that all parts of one supervisor share. They are for its only thread.
+/// The state that all parts of one supervisor share. Use it only on the supervisor's single thread.
 struct SupervisorContext {
   let directory: PodDirectory
   let loop: EventLoop

@@ -2,18 +2,18 @@ import Base
 public import Linux
 import NodeAgentCore
 
-/// The process of which each of a node's supervisors begins as a copy. A copy need not load the
-/// program and its libraries, and shares their memory with all others.
+/// The process from which a node's supervisors are forked. A fork does not need to load the program
+/// and its libraries, and shares their memory with all other forks.
 ///
-/// The agent cannot be that process itself: it has threads, and holds every pod's secrets. It
-/// writes a pod's uid to the template's input, and reads from its output the supervisor's pid, or a
-/// negative error number.
+/// The agent cannot fork itself, because it has threads and holds every pod's secrets. It writes a
+/// pod's UID to the template's stdin, and reads the supervisor's PID, or a negative errno, from its
+/// stdout.
 public enum SupervisorTemplate {
-  /// A pipe never splits a write of this size, and only one is under way at a time.
+  /// A pipe writes this size atomically, and only one message is in flight at a time.
   static let messageBytesMax = 512
 
-  /// Makes supervisors until the agent has ended, and then returns nil. Within each supervisor it
-  /// returns that pod's folder, and `runc` holds the present copy.
+  /// Forks supervisors until the agent exits, and then returns nil. In each forked supervisor, it
+  /// returns the pod's directory, and `runc` holds the current copy.
   public static func serve(podsDirectory: String, runc: RuncCopy) throws(Errno) -> PodDirectory? {
     let program = try Machine.executablePath()
     // If this fails, a real start fails too and reports it for its pod.
@@ -38,8 +38,8 @@ public enum SupervisorTemplate {
     }
   }
 
-  /// A request can outlast its agent in the pipe. The next agent makes its own, and if there is
-  /// none, nobody would know of the supervisor and end it.
+  /// A request can remain in the pipe after its agent has exited. The next agent sends its own, and
+  /// without a next agent nothing would track or stop the supervisor.
   private static func hasAgentExited() throws(Errno) -> Bool {
     var epoll = try Epoll()
     try epoll.add(StandardStream.input.rawValue, .hungUp, data: 0)

@@ -4,10 +4,10 @@ import JSON
 import Linux
 import NodeAgentCore
 
-/// Goes through the decisions of a container's start without carrying any out.
+/// Runs the logic of a container start without side effects, to warm up the process.
 ///
-/// Swift builds the description of a generic type when the type is first used. After a rehearsal in
-/// the `SupervisorTemplate`, supervisors find those descriptions ready, and share their memory.
+/// Swift instantiates the metadata of a generic type on first use. After this dry run in the
+/// `SupervisorTemplate`, forked supervisors already have that metadata, and share its memory.
 enum SupervisorWarmUp {
   static func run() throws {
     var spec = ContainerSpec(

@@ -2,8 +2,8 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// The last words of a container, from a file that it writes or from its log. The bounds are the
-/// kubelet's.
+/// A container's termination message, from a file that it writes or from its log. The size limits
+/// are the kubelet's.
 struct TerminationMessage {
   private let oci: OCIContainer
   private let directory: AttemptDirectory
@@ -17,7 +17,7 @@ struct TerminationMessage {
     self.directory = directory
   }
 
-  /// Makes the empty file, which any user of the container may write.
+  /// Creates the empty file, which any user in the container may write, and returns its mount.
   func makeMounts() throws(Errno) -> [BindMount] {
     if oci.terminationMessagePath.isEmpty { return [] }
     try Files.open(directory.terminationLog, [.write, .create]).close()
@@ -38,7 +38,7 @@ struct TerminationMessage {
 }
 
 extension Files {
-  /// The last bytes of a file; none where there is no such file.
+  /// Returns the last bytes of a file, or no bytes if it does not exist.
   static func tail(_ path: String, bytes count: Int) throws(Errno) -> Bytes {
     guard exists(path) else { return Bytes() }
     let file = try open(path, .read)

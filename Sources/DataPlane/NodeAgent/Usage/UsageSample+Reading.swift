@@ -3,8 +3,8 @@ import Linux
 import NodeAgentCore
 
 extension UsageSample {
-  /// Reads three small files for each container, on any thread. A container that has just ended is
-  /// left out.
+  /// Reads three small files for each container. It can run on any thread. Containers that have
+  /// just exited are omitted.
   static func read(
     _ containers: [RunningContainer], podsDirectory: String
   ) throws(Errno) -> UsageSample {
@@ -15,7 +15,7 @@ extension UsageSample {
       sample.containers[container] =
         container.cgroup(in: parent, podsDirectory: podsDirectory).counters
     }
-    // An agent that may make no control groups still runs processes, each in a session of its own.
+    // An agent that cannot create cgroups still runs host processes, each in its own session.
     let ungrouped = containers.filter { $0.runtime == .process && sample.containers[$0] == nil }
     guard !ungrouped.isEmpty else { return sample }
     let sessions = Dictionary(grouping: try ProcessStatus.all(), by: \.session)

@@ -4,20 +4,20 @@ import Linux
 import NodeAgentCore
 import Objects
 
-/// Feeds a `UsageMeter`: rarely by itself, so that there is always an earlier sample to compare
-/// with, and once more when somebody asks. On the loop's thread only.
+/// Collects samples for a `UsageMeter`: periodically, so that there is always an earlier sample to
+/// compare with, and on each request. Use it only on the loop's thread.
 final class UsageSampler {
-  /// Hears of the usage after each sample.
+  /// Called with the usage after each sample.
   var onUsage: (NodeUsage) -> Void = { _ in }
   private let podsDirectory: String
   private let loop: EventLoop
   private let logger: Logger
   private let containers: () -> [RunningContainer]
-  /// The kernel may be slow to sum up a group's memory, and the heartbeat must not wait for that.
+  /// The kernel may be slow to compute a cgroup's memory usage, which must not delay the heartbeat.
   private let worker: WorkerPool
   private var meter = UsageMeter()
   private var timer: RepeatingTimer?
-  /// These wait for the sample that is being read.
+  /// The callbacks that wait for the sample in progress.
   private var waiting: [() -> Void] = []
 
   private static let interval = Duration.seconds(10)
@@ -31,14 +31,14 @@ final class UsageSampler {
     self.logger = logger
     self.containers = containers
     worker = try WorkerPool(threads: 1)
-    // In the next turn the agent knows the pods that it has inherited.
+    // By the next loop iteration, the agent has recovered its pods.
     loop.schedule(after: .milliseconds(1)) { [weak self] in self?.sample {} }
     timer = loop.scheduleRepeating(every: Self.interval) { [weak self] in self?.sample {} }
   }
 
   func close() { timer?.cancel() }
 
-  /// The answer is nil in the agent's first second.
+  /// Passes the current usage to `completion`. It is nil during the agent's first second.
   func measure(then completion: @escaping (NodeUsage?) -> Void) {
     sample { [self] in completion(meter.usage) }
   }

@@ -2,14 +2,15 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// Signals containers whose files have changed. Every call blocks.
+/// Signals containers whose mounted files have changed. Every call blocks.
 ///
-/// The versions that a container knows of are noted after its signal, in
-/// `volumes/.signalled-<container>`. An agent that dies may thus repeat a signal, but loses none.
+/// The volume versions that a container has been notified of are recorded after the signal, in
+/// `volumes/.signalled-<container>`. So an agent that crashes may repeat a signal, but never loses
+/// one.
 struct ChangeSignaller {
   let pod: PodDirectory
 
-  /// Call it once the volumes are written. Returns nil if no signal was due.
+  /// Call it after the volumes are written. Returns nil if no signal was needed.
   func deliver(_ request: ChangeSignal) throws(HostFailure) -> ChangeSignal.Outcome? {
     let advice = "correct the annotation \(ChangeSignal.annotation)"
     guard let signal = Signal(stopSignal: request.signal) else {
@@ -41,7 +42,8 @@ struct ChangeSignaller {
     }
   }
 
-  /// Returns false for a container whose program has not begun: it will read the new files anyway.
+  /// Returns false if the container's program has not started, because it will read the new files
+  /// anyway.
   private func send(_ signal: Signal, to container: String) throws(HostFailure) -> Bool {
     let process: ProcessIdentity?
     do throws(PodDirectoryError) {

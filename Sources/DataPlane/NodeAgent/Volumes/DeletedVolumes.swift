@@ -7,7 +7,7 @@ import NodeAgentCore
 ///     volumes/.deleted/<name>           the directory of the `LocalVolume`, not mounted
 ///     volumes/.deleted/<name>/deleted   the time of the deletion in milliseconds, and the claim
 ///
-/// That file is removed first, so a volume that was removed in part is never recovered.
+/// That file is removed first, so a partially removed volume is never recovered.
 struct DeletedVolumes: Sendable {
   /// The directory is inside `volumes`, which may be a separate file system.
   static let directoryName = ".deleted"
@@ -66,7 +66,7 @@ struct DeletedVolumes: Sendable {
   }
 
   /// Removes volumes until the disk has enough space, or none if removing all would not be enough.
-  /// The condition gets the disk, and a number of bytes to count as free.
+  /// The condition receives the disk's space, and a number of additional bytes to count as free.
   func freeSpace(until isEnough: (FileSystemSpace, UInt64) -> Bool) throws(Errno) {
     try removeOldest { _ throws(Errno) in
       let disk = try Files.space(path)

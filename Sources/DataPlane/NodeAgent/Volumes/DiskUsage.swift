@@ -1,12 +1,12 @@
 import Linux
 import NodeAgentCore
 
-/// The room that some folders take on their disk. Measuring it blocks the thread.
+/// The disk usage of a set of directories. Measuring it blocks the thread.
 struct DiskUsage {
   private(set) var bytes: Int64 = 0
   private(set) var inodes: Int64 = 0
 
-  /// Mounts are not entered, so an image's layers do not count.
+  /// Mounts are not traversed, so an image's layers are not counted.
   init(of directories: [String]) {
     var counted: Set<UInt64> = []
     for directory in directories {
@@ -31,7 +31,7 @@ struct DiskUsage {
       ])
   }
 
-  /// Measures the pod's directory, logs and kept layers.
+  /// Measures the pod's directory, logs and persistent layers.
   init(ofPod pod: PodDirectory) {
     let shared = PodLogFiles(pod).ownedLocation.map { [$0.directory] } ?? []
     let layers = ((try? AttemptDirectory.all(in: pod)) ?? []).compactMap {

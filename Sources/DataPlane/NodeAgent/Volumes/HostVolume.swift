@@ -1,8 +1,8 @@
 import Linux
 import NodeAgentCore
 
-/// A path of the host as a volume. The pod's folder holds a link to it and no mount, so whoever
-/// removes that folder cannot reach the host's files.
+/// A `hostPath` volume. The pod's directory has a link to the path instead of a mount, so removing
+/// that directory cannot delete the host's files.
 struct HostVolume {
   private let host: HostPath
 
@@ -10,8 +10,8 @@ struct HostVolume {
     self.host = host
   }
 
-  /// Checks the path, and gives it to `group` where the volume asks for that. The link comes last,
-  /// so this happens once for a pod, and again only where the path has gone.
+  /// Validates the path, and changes its group to `group` if the volume requests that. The link is
+  /// created last, so this runs once for each pod, and again only if the path was deleted.
   func ensure(linkedAt link: String, group: UInt32?) throws(HostFailure) {
     if Files.exists(link) { return }
     let found = try trying(to: "create \(host.path)") { () throws(Errno) -> FileStatus? in
@@ -45,7 +45,7 @@ struct HostVolume {
 
   private func create() throws(Errno) {
     switch host.kind {
-    // containerd makes a folder for a path without a type, and manifests rely on that.
+    // containerd creates a directory for a path without a type, and manifests rely on that.
     case .unchecked, .directoryOrCreate:
       try Files.makeDirectories(host.path, mode: 0o755)
       try Files.setMode(host.path, 0o755)
@@ -66,14 +66,15 @@ struct HostVolume {
       status.kind == .link || status.group == group && missingBits(status) == 0
     }
     if policy == .onRootMismatch, hasGroupAccess(root) { return }
-    // The path itself may be a link of the administrator's, which is to be followed.
+    // The path itself may be an administrator's symbolic link, which must be followed.
     let directory = host.path + "/."
     try DirectoryWalk.visit(directory) { entry throws(Errno) in
       if !hasGroupAccess(entry.status) {
         try entry.share(with: group, adding: missingBits(entry.status))
       }
     }
-    // The root comes last, since `onRootMismatch` takes it for a sign that all is done.
+    // Change the root last, because `onRootMismatch` treats it as the sign that the change is
+    // complete.
     try Files.setOwner(directory, user: nil, group: group)
     try Files.setMode(directory, root.mode | directoryBits)
   }

@@ -3,27 +3,28 @@ import Linux
 import NodeAgentCore
 import Objects
 
-/// A volume that this node made for a claim. Every call blocks, and may be cut short and repeated.
+/// A volume that this node provisioned for a claim. Every call blocks, and can be interrupted and
+/// repeated.
 ///
-///     volumes/<name>/image        the file system, in a file as long as it is to become
-///     volumes/<name>/size         the length of that file when the file system last filled it
+///     volumes/<name>/image        the file system image, with the desired size
+///     volumes/<name>/size         the size to which the file system was last expanded
 ///     volumes/<name>/files        its mount point
-///     volumes/<name>/files/data   the folder that pods get
-///     volumes/<name>/unlimited    in place of the first two: why `files` is a plain folder
+///     volumes/<name>/files/data   the directory that pods mount
+///     volumes/<name>/unlimited    replaces the first two: why `files` is a plain directory
 ///
-/// Pods get a folder within the file system, so they do not see `lost+found`, and while nothing is
-/// mounted there is no folder that they could write to by mistake.
+/// Pods mount a subdirectory of the file system, so they do not see `lost+found`, and cannot write
+/// to the node's disk by mistake while the image is not mounted.
 struct LocalVolume {
   private let node: NodeDirectory
   let name: String
 
   init(_ name: String, of node: NodeDirectory) {
     self.name = name
-    // A PersistentVolume keeps the path, so it must not depend on how `--dir` was spelled.
+    // A PersistentVolume stores the path, so it must not depend on how `--dir` was written.
     self.node = node.resolved
   }
 
-  /// Returns nil for a path of the host that is none of the node's volumes.
+  /// Returns nil if the host path is not one of the node's volumes.
   init?(atPath path: String, of node: NodeDirectory) {
     guard let name = path.split(byte: "/").dropLast(2).last else { return nil }
     self.init(String(name), of: node)
@@ -36,10 +37,10 @@ struct LocalVolume {
   private var sizeFile: String { directory + "/size" }
   private var reasonFile: String { directory + "/unlimited" }
   private var isPlainDirectory: Bool { Files.exists(reasonFile) }
-  /// A volume is made under this name, which no other can have, and so appears complete.
+  /// A volume is created under this reserved name and then renamed, so it appears atomically.
   private var staging: LocalVolume { LocalVolume("." + name, of: node) }
 
-  /// Without `retainsDeleted`, every deletion removes the data at once.
+  /// Without `retainsDeleted`, every deletion removes the data immediately.
   func execute(_ operation: DesiredVolumeState, retainsDeleted: Bool = true) -> VolumeOutcome {
     do throws(HostFailure) {
       switch operation {
@@ -68,8 +69,8 @@ struct LocalVolume {
     }
   }
 
-  /// Mounts the volume and keeps it mounted while `link` makes a pod one of its users. This needs
-  /// no order, so pods find their data after a reboot although the store is away.
+  /// Mounts the volume and keeps it mounted while `link` adds a pod as a user. It needs nothing
+  /// from the store, so pods find their data after a reboot even if the store is unavailable.
   func withMounted(_ link: () throws(HostFailure) -> Void) throws(HostFailure) {
     let lock = try lock()
     defer { extendLifetime(lock) }
@@ -79,7 +80,7 @@ struct LocalVolume {
       do throws(HostFailure) {
         _ = try grow(wasMounted: wasMounted)
       } catch {
-        // The pod can do with the old size. The order's next try meets the failure and reports it.
+        // The pod can use the old size. The next retry of the expansion reports the failure.
         try mount()
       }
       _ = try image.protectWrites()
@@ -92,12 +93,12 @@ struct LocalVolume {
     isPlainDirectory ? try read(reasonFile) : nil
   }
 
-  /// Gives back the mount and the loop device, as a reboot would.
+  /// Releases the mount and the loop device, as a reboot would.
   func unmount() throws(HostFailure) {
     if image.isMounted { try image.unmount() }
   }
 
-  // MARK: - Making and removing
+  // MARK: - Creation and removal
 
   /// Creates the volume. `populate` receives the directory that contains `data`. With
   /// `unlimitedReason`, the volume is a plain directory. With `replaces`, existing data is set
@@ -127,7 +128,7 @@ struct LocalVolume {
     if let reason = unlimitedReason ?? VolumeImage.unsupportedReason {
       return try write(reason, to: reasonFile)
     }
-    // In a plain directory a write to a full disk fails at once, instead of being lost later.
+    // In a plain directory, a write to a full disk fails immediately instead of being lost later.
     if let reason = try image.reserve(bytes: bytes) {
       try image.remove()
       return try write(reason, to: reasonFile)
@@ -144,7 +145,7 @@ struct LocalVolume {
     try write("\(bytes)", to: sizeFile)
   }
 
-  /// The folder is open to every user of a pod. Those above it keep the host's users out.
+  /// The directory is writable by every user of a pod. Its parents keep the host's users out.
   private func makeDataDirectory() throws(HostFailure) {
     try trying(to: "create \(data)") { () throws(Errno) in
       try Files.makeDirectories(data, mode: 0o700)
@@ -216,7 +217,7 @@ struct LocalVolume {
     }
   }
 
-  // MARK: - Keeping
+  // MARK: - Maintenance
 
   private func ensureReady(bytes: Int64) throws(HostFailure) -> VolumeOutcome {
     guard isPlainDirectory || Files.exists(image.file) else {
@@ -254,14 +255,15 @@ struct LocalVolume {
     }
   }
 
-  /// Returns false where the file system has yet to grow, and cannot while it is in use.
+  /// Expands the file system to fill the image. Returns false if that is not possible while it is
+  /// in use.
   private func grow(wasMounted: Bool) throws(HostFailure) -> Bool {
     let bytes = try trying(to: "inspect \(image.file)") { () throws(Errno) in
       Int64(clamping: try Files.status(image.file).size)
     }
     if Files.exists(sizeFile), try read(sizeFile) == "\(bytes)" { return true }
     if try !image.growMounted() {
-      // Links outlast a reboot, but no pod runs before it has been lent the volume again.
+      // Links survive a reboot, but no pod runs before the volume has been mounted for it again.
       if wasMounted, try isInUse() { return false }
       let space = try trying(to: "inspect \(data)") { () throws(Errno) in try Files.space(data) }
       let used = space.totalBytes - min(space.totalBytes, space.availableBytes)
@@ -276,7 +278,7 @@ struct LocalVolume {
     return true
   }
 
-  /// A pod that has ended does not count, since its successor may come before it is cleared away.
+  /// A terminated pod does not count, because its replacement may arrive before it is cleaned up.
   private func isInUse() throws(HostFailure) -> Bool {
     try node.pods().filter { VolumeDirectories($0).hostPaths.contains(data) }.contains { pod in
       (try? pod.readDesiredState()?.isReleased != true) ?? true
@@ -285,7 +287,7 @@ struct LocalVolume {
 
   // MARK: - Files
 
-  /// Orders and pods are served by different threads.
+  /// Locks the volume, because volume operations and pod setup run on different threads.
   private func lock() throws(HostFailure) -> FileDescriptor {
     try trying(to: "lock \(directory)") { () throws(Errno) in
       let descriptor = try Files.open(directory, [.read, .directory])

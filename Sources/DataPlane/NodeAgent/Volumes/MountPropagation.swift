@@ -2,23 +2,23 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// Mounts pass between host and container only below a shared mount (mount_namespaces(7)).
+/// Mounts propagate between host and container only below a shared mount (mount_namespaces(7)).
 extension BindMount.Propagation {
-  /// Makes a folder of the pod's own a shared mount, where this propagation needs one.
+  /// Makes one of the pod's directories a shared mount, if this propagation mode needs one.
   func enable(at directory: String) throws(HostFailure) {
     if self == .isolated { return }
     try trying(to: "make \(directory) a shared mount") { () throws(Errno) in
       if !Mounts.isMountPoint(directory) {
         try Mounts.mount(directory, at: directory, .bind)
-        // As a peer of the disk's mount it would leave a hidden copy of every mount below it.
+        // As a peer of the disk's mount, it would leave a hidden copy of every mount below it.
         try Mounts.mount("", at: directory, .makePrivate)
       }
       try Mounts.mount("", at: directory, .makeShared)
     }
   }
 
-  /// Refuses a path of the host where nothing would propagate. The host's mounts are its
-  /// administrator's to change.
+  /// Throws if mounts would not propagate at a host path. Only the administrator may change the
+  /// host's mounts.
   func require(at path: String) throws(HostFailure) {
     if self == .isolated { return }
     let tags = try trying(to: "find the mount of \(path)") { () throws(Errno) in
@@ -30,7 +30,8 @@ extension BindMount.Propagation {
         + "--make-rshared` on its mount point")
   }
 
-  /// The names of the optional fields of the mount that holds a path (proc_pid_mountinfo(5)).
+  /// Returns the names of the optional fields of the mount that contains a path
+  /// (proc_pid_mountinfo(5)).
   private static func tags(ofMountWith path: String) throws(Errno) -> [Substring] {
     func rows(_ name: String) throws(Errno) -> [[Substring]] {
       try Files.read("/proc/self/" + name).text.split(byte: "\n").map { line in

@@ -2,14 +2,14 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// Turns a container's mounts of volumes into paths of the host that the runtime can bind.
+/// Resolves a container's volume mounts to host paths that the runtime can bind-mount.
 ///
-/// Other containers may put links into a volume at any moment. So the kernel resolves a subPath
-/// beneath its volume, and the file that it found is bound to a path that no container can change.
+/// Other containers may create links in a volume at any time. So the kernel resolves a subPath
+/// beneath its volume, and the result is bind-mounted at a path that no container can change.
 struct MountSources {
-  /// The folder of the pod's volumes.
+  /// The directory of the pod's volumes.
   let volumes: String
-  /// The folder in which this container's subPaths are bound.
+  /// The directory in which this container's subPaths are bind-mounted.
   let bindDirectory: String
   let users: Sandbox.UserNamespace?
   let kubelet: KubeletDirectory
@@ -49,7 +49,7 @@ struct MountSources {
     if mount.subPath.isEmpty { return root }
     do throws(Errno) {
       let found = try Self.locate(mount.subPath, in: root, creates: mount.createsSubPath)
-      // The copies of other pods' mounts would keep them from being removed.
+      // Copies of other pods' mounts would prevent their removal.
       if volumes.hasPrefix(bytes: try Files.linkTarget(found.procPath) + "/") { throw .busy }
       try createBindTarget(bindPath, isDirectory: found.status().kind == .directory)
       try Mounts.mount(found.procPath, at: bindPath, [.bind, .recursive])
@@ -97,7 +97,7 @@ struct MountSources {
     }
   }
 
-  /// Nil for a volume that lies in the pod's folder.
+  /// Returns the volume's host path, or nil if the volume is in the pod's directory.
   private func hostPath(of mount: VolumeMount) throws(HostFailure) -> String? {
     let volumePath = "\(volumes)/\(mount.volume)"
     return try trying(to: "find the volume \(volumePath)") { () throws(Errno) in
@@ -106,7 +106,7 @@ struct MountSources {
     }
   }
 
-  /// The runtime cannot make a mount point within a volume that is read-only by then.
+  /// The runtime cannot create a mount point in a volume that is already read-only.
   private func makeMountPoint(for inner: BindMount, in outer: BindMount) throws(HostFailure) {
     try trying(to: "create a mount point for \(inner.target)") { () throws(Errno) in
       var parts = VolumePath.parts(inner.target).dropFirst(VolumePath.parts(outer.target).count)
@@ -135,7 +135,7 @@ struct MountSources {
         walked = try resolve(walked, in: root)
         found = try Files.locate(walked, in: root, .beneath)
       } catch .notFound where creates {
-        // Another pod with this volume may be faster.
+        // Another pod with this volume may create it concurrently.
         try ignoringErrno(.exists) { () throws(Errno) in
           try Files.makeDirectory(part, in: found, mode: rootStatus.mode)
         }

@@ -2,8 +2,8 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// A folder whose files all change at one instant, laid out as the kubelet's are: programs that
-/// reload their configuration watch for `..data` to be replaced.
+/// A directory whose files are updated atomically, with the kubelet's layout: programs that reload
+/// their configuration watch for `..data` to be replaced.
 ///
 ///     ..7/app.conf     the files of one version
 ///     ..data   -> ..7
@@ -16,7 +16,7 @@ struct ProjectedDirectory {
 
   private static let current = "..data"
 
-  /// Names the version of the files that a folder shows now.
+  /// Returns the name of the directory's current version.
   static func version(at path: String) throws(Errno) -> String {
     let link = "\(path)/\(current)"
     return Files.exists(link) ? try Files.linkTarget(link) : "..0"
@@ -73,7 +73,7 @@ struct ProjectedDirectory {
     }
   }
 
-  /// Links the names at the top of a version, and removes other versions and their links.
+  /// Links the top-level names of a version, and removes other versions and their links.
   private func linkEntries(_ names: Set<ExactString>, of version: String) throws(Errno) {
     let present = Set(try Files.list(path).map { ExactString($0) })
     for name in names.subtracting(present).map(\.string) {

@@ -1,9 +1,9 @@
 import Linux
 import NodeAgentCore
 
-/// A pod's volumes on its node. Every call blocks, and may be cut short and repeated.
+/// A pod's volumes on its node. Every call blocks, and can be interrupted and repeated.
 ///
-///     volumes/<name>                     a folder, a tmpfs, or a link to a path of the host
+///     volumes/<name>                     a directory, a tmpfs, or a link to a host path
 ///     volumes/.mounts/<name>             the mount of a `LocalFileSystem`, or an image's overlay
 ///     volumes/.subpaths/<container>/<n>  the subPath of the container's mount n, bound here
 struct VolumeDirectories: Sendable {
@@ -15,12 +15,12 @@ struct VolumeDirectories: Sendable {
     path = pod.path + "/volumes"
   }
 
-  /// Makes the volumes that are missing and replaces the files that differ; writes nothing else.
+  /// Creates missing volumes and replaces changed files. It writes nothing else.
   func ensure(_ contents: VolumeContents, in sandbox: Sandbox) throws(HostFailure) {
     if contents.volumes.isEmpty { return }
     let owners = try VolumeOwners(of: contents, in: sandbox.users)
     try trying(to: "create \(path)") { () throws(Errno) in
-      // Closed to the host's users, since the volumes in it are open to all.
+      // Inaccessible to the host's users, because the volumes in it are world-writable.
       try Files.makeDirectories(path, mode: 0o700)
       guard sandbox.users != nil, try Files.status(path).owner != owners.root else { return }
       try Files.setOwner(path, user: owners.root, group: nil)
@@ -103,7 +103,7 @@ struct VolumeDirectories: Sendable {
 
   private func ensureDirectory(at volumePath: String, _ owners: VolumeOwners) throws(HostFailure) {
     if Files.exists(volumePath) { return }
-    // It appears complete, so that a mode which a container has chosen is never set back.
+    // Create it atomically, so that a mode that a container has set is never reset.
     let temporaryPath = path + "/.new"
     try trying(to: "create \(volumePath)") { () throws(Errno) in
       try owners.makeDirectory(temporaryPath, mode: 0o777)
@@ -123,13 +123,13 @@ struct VolumeDirectories: Sendable {
       do throws(Errno) {
         try Mounts.mount("tmpfs", at: volumePath, type: "tmpfs", options: options + ",noswap")
       } catch .invalid {
-        // Linux knows that option since 6.4.
+        // Linux supports `noswap` only since 6.4.
         try Mounts.mount("tmpfs", at: volumePath, type: "tmpfs", options: options)
       }
     }
   }
 
-  /// The paths of the host that the pod has as volumes.
+  /// The host paths that the pod uses as volumes.
   var hostPaths: [String] {
     // The pod may have no volumes yet, or they are being removed.
     (try? Files.list(path).compactMap { name in
@@ -160,8 +160,8 @@ struct VolumeDirectories: Sendable {
     }
   }
 
-  /// Finds the sources of a container's mounts. Call it before each start of the container, since
-  /// a subPath may lead to another file by then.
+  /// Resolves the sources of a container's mounts. Call it before each start of the container,
+  /// because a subPath may have changed.
   func bind(_ mounts: [VolumeMount], container: String, users: Sandbox.UserNamespace? = nil)
     throws(HostFailure) -> [BindMount]
   {
@@ -181,7 +181,7 @@ struct VolumeDirectories: Sendable {
     }
   }
 
-  /// The message with which the pod is to be evicted; nil while it is within its limits.
+  /// Returns the eviction message if the pod exceeds its storage limits, or else nil.
   func limitViolation(over limits: EphemeralStorageLimits) -> String? {
     limits.violation { consumer in
       switch consumer {
@@ -202,9 +202,9 @@ struct VolumeDirectories: Sendable {
     }
   }
 
-  /// Removes all volumes. Paths of the host keep their files.
+  /// Removes all volumes. The files of host paths are kept.
   func remove() throws(HostFailure) {
-    // First, since a walk fails at the mount of a FUSE server that has ended.
+    // Unmount first, because a directory walk fails at the mount of a FUSE server that has exited.
     try unmount()
     try trying(to: "remove \(path)") { () throws(Errno) in try Mounts.removeTree(path) }
   }

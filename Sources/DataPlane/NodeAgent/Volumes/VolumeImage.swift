@@ -7,12 +7,12 @@ struct VolumeImage {
   let file: String
   let mountPoint: String
 
-  /// To check and copy a large volume takes long.
+  /// Checking and copying a large volume takes a long time.
   private static let programTimeout = Duration.seconds(3600)
   private static let readOnlyFileSystem = Errno(rawValue: 30)
   private static let checkBytesMin = 16 << 20
 
-  /// Says why this host cannot make images; nil where it may be able to.
+  /// Why this host cannot create images, or nil if the required programs are installed.
   static var unsupportedReason: String? {
     do throws(HostFailure) {
       _ = try (VolumeProgram("mke2fs"), VolumeProgram("mount"))
@@ -44,7 +44,7 @@ struct VolumeImage {
     try fillHoles()
   }
 
-  /// Makes the file at least so long. The file system in it stays as it is.
+  /// Extends the file to at least `bytes`, without changing the file system in it.
   private func extend(to bytes: Int64) throws(HostFailure) {
     try trying(to: "resize \(file) to \(bytes) bytes") { () throws(Errno) in
       let image = try Files.open(file, [.write, .create])
@@ -54,8 +54,8 @@ struct VolumeImage {
     }
   }
 
-  /// mount(8) takes the loop device that the file may have already, since a second one would
-  /// corrupt it, and has the kernel free the device with its last mount.
+  /// Mounts the image. mount(8) reuses the file's existing loop device, because a second one would
+  /// corrupt it, and makes the kernel free the device on the last unmount.
   func mount() throws(HostFailure) {
     if isMounted { return }
     try trying(to: "create \(mountPoint)") { () throws(Errno) in
@@ -89,22 +89,22 @@ struct VolumeImage {
     guard Files.exists(mountPoint) else { return }
     try trying(to: "unmount \(mountPoint)") { () throws(Errno) in
       try Mounts.detach(mountPoint)
-      // This also ends the copies of the mount in other namespaces.
+      // This also removes the copies of the mount in other namespaces.
       try Files.removeDirectory(mountPoint)
     }
   }
 
-  /// Lets the mounted file system fill its file. Returns false where the kernel refuses, as it does
-  /// without CAP_SYS_RESOURCE.
+  /// Expands the mounted file system to fill its file. Returns false if the kernel rejects that, as
+  /// it does without CAP_SYS_RESOURCE.
   func growMounted() throws(HostFailure) -> Bool {
     guard let device = try loopDevice() else { return false }
     try Self.run("losetup", "--set-capacity", device)
     return try Self.attempt("resize2fs", [device]).hasSucceeded
   }
 
-  /// Lets the unmounted file system fill its file. Returns false where somebody still holds it.
+  /// Expands the unmounted file system to fill its file. Returns false if it is still in use.
   ///
-  /// Such a resize has no journal and must not be cut short, so it is done on a copy.
+  /// An offline resize has no journal and must not be interrupted, so it is done on a copy.
   func growUnmounted(to bytes: Int64, usedBytes: UInt64) throws(HostFailure) -> Bool {
     guard try loopDevice() == nil else { return false }
     let copy = VolumeImage(file: file + ".grown", mountPoint: mountPoint)
@@ -114,10 +114,10 @@ struct VolumeImage {
       try Self.run("e2image", "-ra", file, copy.file)
       try copy.extend(to: bytes)
       let check = try Self.attempt("e2fsck", ["-fp", copy.file])
-      // With 1 it says that it has corrected something.
+      // The exit code 1 means that errors were corrected.
       guard check.exit.shellCode <= 1 else { throw HostFailure("e2fsck: \(check.errorSummary)") }
       try Self.run("resize2fs", copy.file)
-      // resize2fs cuts off what is less than a block.
+      // resize2fs truncates a partial last block.
       try copy.extend(to: bytes)
     } catch {
       try copy.remove()
@@ -132,8 +132,8 @@ struct VolumeImage {
     return true
   }
 
-  /// A copy that filled the disk would have pods evicted and make the writes to other volumes fail,
-  /// at every try. So a twentieth of the disk must stay free.
+  /// A copy that filled the disk would cause evictions and fail writes to other volumes, on every
+  /// retry. So 5% of the disk must stay free.
   private func checkSpaceForCopy(of used: UInt64) throws(HostFailure) {
     let disk = try trying(to: "inspect \(file)") { () throws(Errno) in
       try Files.space(file)

@@ -1,15 +1,15 @@
 import Linux
 import NodeAgentCore
 
-/// The user and the group that a pod's volumes belong to, as the host numbers them.
+/// The owner and group of a pod's volumes, as host IDs.
 struct VolumeOwners {
-  /// The pod's user and group 0. Its other numbers follow this one.
+  /// The host ID of the pod's user and group 0. The pod's other IDs are offsets from it.
   let root: UInt32
   /// The pod's `fsGroup`.
   let sharedGroup: UInt32?
   var users: Sandbox.UserNamespace?
 
-  /// Files that are made in a folder with this bit get the folder's group.
+  /// The set-group-ID bit: files that are created in such a directory get its group.
   static let setGroupIDBit: UInt32 = 0o2000
 
   var group: UInt32 { sharedGroup ?? root }
@@ -18,7 +18,8 @@ struct VolumeOwners {
     sharedGroup == nil ? mode : mode | Self.setGroupIDBit
   }
 
-  /// Makes a folder of theirs, whatever the umask is. One that exists already is no error.
+  /// Creates a directory with these owners, regardless of the umask. It is not an error if it
+  /// exists.
   func makeDirectory(_ path: String, mode: UInt32) throws(Errno) {
     try Files.makeDirectories(path)
     try Files.setOwner(path, user: root, group: group)

@@ -2,7 +2,7 @@ public import Base
 import HTTP
 import JSON
 
-/// A request of a node to an API server.
+/// A request from a node to an API server.
 public struct APICall: Hashable, Sendable {
   public let method: Bytes
   public let path: String
@@ -19,8 +19,8 @@ public struct APICall: Hashable, Sendable {
       body: Bytes(change.text()))
   }
 
-  /// Returns the path of something in a namespace. The names come from the store, so each is
-  /// escaped to stay one segment.
+  /// Returns the path of a namespaced resource. The names come from the store, so each is escaped
+  /// to remain one segment.
   static func path(in namespace: String, _ segments: String...) -> String {
     (["/api/v1/namespaces"] + ([namespace] + segments).map(PercentEncoding.encoded)).joined(
       separator: "/")

@@ -1,11 +1,12 @@
 public import Base
 
-/// Decides which of a node's notices are written as Events, and when.
+/// Decides which of a node's pod events are written as core/v1 Events, and when.
 ///
-///     idle --notice--> resting --tick--> sending --answer--> resting --tick, empty queue--> idle
+///     idle --event--> waiting --tick--> sending --response--> waiting --tick, empty queue--> idle
 ///
-/// One call is under way at a time, in the order of the notices. A repeated notice raises the count
-/// of its Event. A pod that gives one reason too often is still counted, but written seldom.
+/// Events are sent in order, one call at a time. A repeated event increments the count of its
+/// Event. If a pod reports one reason too often, the events are still counted, but the writes are
+/// rate-limited.
 public struct EventRecorder: Core {
   private let node: String
   private var state = State.idle
@@ -14,9 +15,9 @@ public struct EventRecorder: Core {
   private var seriesOrder = Deque<PodEventRecord>()
   private var queue = Deque<PodEventRecord>()
   private var queued: Set<PodEventRecord> = []
-  /// When each topic may have a whole burst again.
+  /// When the rate limiter of each key allows a full burst again.
   private var burstRefillTimes: [RateLimitKey: Instant] = [:]
-  /// Further starts put the waiting Events off until then at most.
+  /// The latest time to which further container starts can postpone the queued Events.
   private var delayDeadline: Instant?
   private var failures = 0
   private var serial: UInt64 = 0
@@ -24,7 +25,7 @@ public struct EventRecorder: Core {
   public enum Event: CoreEvent {
     case tick
     case record(PodEventRecord)
-    /// The HTTP status, or nil if no server answered.
+    /// The HTTP status, or nil if no server responded.
     case responseReceived(status: Int?)
   }
 
@@ -44,14 +45,15 @@ public struct EventRecorder: Core {
     let reason: String
   }
 
-  /// A pod has started by then, so its Events do not compete with it for processors and the store.
+  /// The delay before sending, so that a pod's Events do not compete with its start for CPU and the
+  /// store.
   private static let delay = Duration.milliseconds(500)
   private static let delayMax = Duration.seconds(3)
-  /// Keeps the node below the kubelet's 50 writes a second.
+  /// Keeps the node below the kubelet's limit of 50 writes per second.
   private static let pause = Duration.milliseconds(20)
   private static let retryPause = Duration.seconds(2)
   private static let attemptsMax = 30
-  /// A topic gets this many writes at once, and then one for each `refill`.
+  /// Each key may write this many Events in a burst, and then one per `refill`.
   private static let burst = 25
   private static let refill = Duration.seconds(60)
   private static let queuedMax = 1000
@@ -87,7 +89,7 @@ public struct EventRecorder: Core {
     }
   }
 
-  /// One start is often followed by more, as in a rollout.
+  /// Postpones sending, because one container start is often followed by more, as in a rollout.
   private mutating func postpone(now: Instant) {
     guard case .waiting(let due) = state, let delayDeadline else { return }
     state = .waiting(until: max(due, min(now + Self.delay, delayDeadline)))
@@ -112,7 +114,7 @@ public struct EventRecorder: Core {
     let key = RateLimitKey(uid: podEvent.pod.uid, reason: podEvent.reason)
     let refillTime = max(burstRefillTimes[key] ?? now, now) + Self.refill
     guard refillTime - now <= Self.refill * Self.burst else { return false }
-    // Forgetting costs no more than another burst from each pod that is still noisy.
+    // Clearing the limits only allows one more burst for each pod that is still noisy.
     if burstRefillTimes.count == Self.cacheEntriesMax { burstRefillTimes.removeAll() }
     burstRefillTimes[key] = refillTime
     return true
@@ -127,13 +129,13 @@ public struct EventRecorder: Core {
     seriesOrder.append(podEvent)
   }
 
-  /// Takes in the answer to the call under way, and returns how long to rest.
+  /// Handles the response to the call in progress, and returns the delay before the next one.
   private mutating func handleResponse(_ status: Int?) -> Duration {
     guard case .sending(let podEvent) = state else { preconditionFailure("an answer has a call") }
     let wasStored = series[podEvent]?.isStored == true
     switch status ?? 503 {
     case 200..<300: series[podEvent]?.isStored = true
-    // The Event has expired, or an earlier call whose answer was lost has made it.
+    // The Event has expired, or was created by an earlier call whose response was lost.
     case 404 where wasStored, 409 where !wasStored:
       series[podEvent]?.isStored = !wasStored
       retry(podEvent)
@@ -141,7 +143,7 @@ public struct EventRecorder: Core {
     case 429, 500...:
       retry(podEvent)
       return Self.retryPause
-    // A refusal, as from a namespace that is being deleted, would only be repeated.
+    // A rejection, such as in a terminating namespace, is not retried, because it would recur.
     default: break
     }
     failures = 0

@@ -1,21 +1,22 @@
 import Base
 import JSON
 
-/// All occurrences of one notice, which are one core/v1 Event.
+/// All occurrences of one pod event, which form one core/v1 Event.
 struct EventSeries {
   let podEvent: PodEventRecord
   private let name: String
   private let first: WallTime
   var last: WallTime
   var count: Int32 = 0
-  /// The API server is believed to have the Event.
+  /// Whether the Event is assumed to exist on the API server.
   var isStored = false
 
-  /// Leaves room for a dot and 16 digits within the 253 bytes of a name.
+  /// Leaves space for a dot and 16 digits within the 253 bytes of a name.
   private static let stemBytesMax = 236
   private static let messageBytesMax = 1024
 
-  /// `serial` ends the name. Timestamps have whole seconds, so within one the names give the order.
+  /// `serial` is the suffix of the name. Timestamps have a resolution of one second, so the names
+  /// order the Events within a second.
   init(_ podEvent: PodEventRecord, serial: UInt64, at time: WallTime) {
     self.podEvent = podEvent
     var stem = podEvent.pod.name.prefix(Self.stemBytesMax)
@@ -25,7 +26,7 @@ struct EventSeries {
     last = time
   }
 
-  /// Cuts a message, such as a probe's output, to the length of an Event's.
+  /// Truncates a message, such as a probe's output, to the maximum length for an Event.
   static func truncated(_ message: String) -> String {
     guard message.utf8.count > messageBytesMax else { return message }
     var bytes = 0
@@ -36,7 +37,7 @@ struct EventSeries {
     return String(prefix) + "..."
   }
 
-  /// Returns the call that brings the Event up to date.
+  /// Returns the call that creates or updates the Event.
   func call(from node: String) -> APICall {
     let pod = podEvent.pod
     let count = JSONValue.number(JSONNumber(Int64(count)))

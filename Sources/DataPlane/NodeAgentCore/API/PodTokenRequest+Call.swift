@@ -2,7 +2,7 @@ public import Base
 import JSON
 
 extension PodTokenRequest {
-  /// The call that asks for the token, which then ends with the pod.
+  /// The call that requests the token, which is bound to the pod.
   public var call: APICall {
     let owner: JSONValue = [
       "apiVersion": "v1", "kind": "Pod", "name": .string(pod.name), "uid": .string(pod.uid),

@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// Reports the node: the host tells what it is, and the agent adds how it is.
+/// Reports the node's status: the host's description, plus the conditions that the agent tracks.
 extension AgentCore {
   mutating func updateNodeReport(_ report: NodeReport, _ context: inout StepContext) {
     let transitions = node?.transitions ?? [:]
@@ -12,7 +12,8 @@ extension AgentCore {
     }
     node = report
     node?.transitions = transitions
-    // A pod waits for its devices, so that it does not fail while a device plugin restarts.
+    // Devices are excluded from admission, so that a pod waits instead of failing while a device
+    // plugin restarts.
     var withoutDevices = report
     withoutDevices.devices = [:]
     nodeInfo = withoutDevices.json.object.map(NodeSummary.init)

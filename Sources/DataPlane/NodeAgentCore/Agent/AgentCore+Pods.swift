@@ -2,14 +2,15 @@ import Base
 import EtcdAPI
 import JSON
 
-/// From what is desired and what runs to orders, supervisors and reports.
+/// Reconciles pods: turns their specs and observed state into desired states, supervisor starts and
+/// status reports.
 extension AgentCore {
-  /// After what only time can mend, such as a full disk.
+  /// The delay before retrying after a failure that may go away by itself, such as a full disk.
   static let retryDelay = Duration.seconds(5)
 
-  // MARK: - Desired state
+  // MARK: - Pod specs
 
-  /// The key of a pod was written at `revision`.
+  /// Handles a write of a pod's key at `revision`.
   mutating func updatePod(
     _ uid: String, revision: Int64, value: Bytes, _ context: inout StepContext
   ) {
@@ -19,7 +20,7 @@ extension AgentCore {
     expandServiceLinks(of: uid, StoredPodSpec(revision: revision, value: value), &context)
   }
 
-  /// The key of a pod is gone.
+  /// Handles the deletion of a pod's key.
   mutating func deletePod(_ uid: String, _ context: inout StepContext) {
     stopAwaitingServices(uid, &context)
     guard var spec = pods[uid]?.latestSpec, !spec.isKeyDeleted else { return }
@@ -33,14 +34,15 @@ extension AgentCore {
     saveSpec(uid, &context)
   }
 
-  /// Durable before anything follows from it; a full disk postpones both.
+  /// Saves the pending spec to disk. A spec takes effect only once it is saved, so a full disk
+  /// delays it.
   mutating func saveSpec(_ uid: String, _ context: inout StepContext) {
     guard let pod = pods[uid], let pending = pod.pendingSpec, !pod.isSavingSpec else { return }
     pods[uid]?.isSavingSpec = true
     context.effects.append(.runtime(.saveSpec(uid: uid, pending)))
   }
 
-  // MARK: - What the runtime tells
+  // MARK: - Runtime events
 
   mutating func handle(_ event: PodRuntimeEvent, _ context: inout StepContext) {
     switch event {
@@ -74,7 +76,7 @@ extension AgentCore {
         at: context.moment)
       plan(uid, &context)
     case .callCompleted(let call, let outcome):
-      // Most answers say what the last one did, and planning costs more than many a probe.
+      // Most probe results are unchanged, and planning costs more than many probes do.
       let hasChanged = pods[call.uid]?.handle(outcome, of: call, now: context.now) ?? false
       if hasChanged { plan(call.uid, &context) } else { runProbes(call.uid, &context) }
     case .supervisorExited(let uid, let exit):
@@ -102,7 +104,8 @@ extension AgentCore {
     plan(uid, &context)
   }
 
-  /// Lets a pod see to its supplies, and passes on what follows from that.
+  /// Runs `body` on a pod's prerequisites, and emits the resulting commands, events and wake-up
+  /// time.
   private mutating func withPrerequisites(
     of uid: String, _ context: inout StepContext,
     _ body: (inout AgentPod, inout PrerequisiteContext) -> Void
@@ -118,7 +121,8 @@ extension AgentCore {
     if let due = podContext.wakeTime { requeue(uid, at: due) }
   }
 
-  /// The pod's containers that others wait for until they have ended; nil for what is no pod.
+  /// Returns the names of the pod's init containers that are not sidecars, or nil if there is no
+  /// valid pod.
   func runToCompletionContainers(of uid: String) -> Set<String>? {
     pods[uid]?.pod.map { pod in
       Set(pod.initContainers.map(\.name).filter { !pod.isSidecar($0) })
@@ -152,7 +156,7 @@ extension AgentCore {
       case .saveDesiredState(let desiredState):
         pods[uid]?.pendingDesiredState = desiredState
         context.effects.append(.runtime(.saveDesiredState(uid: uid, desiredState)))
-        // What follows relies on the orders.
+        // The remaining effects depend on the desired state being saved.
         return
       case .startSupervisor: if !node.isQueuedForStart { startSupervisor(uid, &context) }
       case .preStop(let container):
@@ -160,7 +164,7 @@ extension AgentCore {
           let call = pods[uid]?.health.preStop(container, of: target, now: context.now)
         else { break }
         context.effects.append(.runtime(.call(call)))
-      // The pod's supplies are seeing to it.
+      // The pod's prerequisites already handle this.
       case .prepare: break
       case .tearDown:
         withPrerequisites(of: uid, &context) { pod, podContext in
@@ -168,7 +172,7 @@ extension AgentCore {
         }
       case .wake(let due): requeue(uid, at: due)
       case .removePod:
-        // Wanted again meanwhile: what is being kept plans.
+        // The pod was recreated in the meantime, and is planned again when its spec is saved.
         guard pods[uid]?.isSavingSpec == false, pods[uid]?.pendingSpec == nil else { return }
         pods[uid] = nil
         requeueTimes[uid] = nil
@@ -185,7 +189,7 @@ extension AgentCore {
   /// Starts the pod's probes and hooks that are due, and schedules the next ones.
   mutating func runProbes(_ uid: String, _ context: inout StepContext) {
     nextProbeTimes[uid] = nil
-    // A copy of the pod that is still alive would make the mutation below copy its health.
+    // Holding a copy of the pod here would make the mutation below copy its health state.
     let target = pods[uid].flatMap {
       $0.canPlan && !$0.awaitsSources ? $0.probeTarget(host: configuration.address) : nil
     }
@@ -222,9 +226,10 @@ extension AgentCore {
     reports.set(report, at: keys.actualPod(uid), by: context.now)
   }
 
-  /// A pod that only begins is reported once, when it runs; unless that takes long. Likewise one
-  /// whose containers may turn out to have ended at once, or to be ready.
-  /// The end of a pod waits for its teardown, so that its successor finds its host ports free.
+  /// Queues the pod's status report. The report of a starting pod is delayed for a limited time, so
+  /// that it is usually written only once, when the pod runs. So is that of a pod whose containers
+  /// may be about to exit or become ready. The final report waits for the teardown, so that a
+  /// replacement pod finds the host ports free.
   private mutating func report(_ uid: String, _ context: inout StepContext) {
     guard let pod = pods[uid] else { return }
     let report = pod.report(backoff: configuration.backoff, host: nodeAddresses)
@@ -233,7 +238,7 @@ extension AgentCore {
       if report.status.isStarting || pod.health.isSettling || isTearingDown {
         configuration.startReportDelay
       } else if report.status.isReady {
-        // People wait for this, and nothing is about to follow it.
+        // Users wait for readiness, and no further change is expected.
         .zero
       } else {
         configuration.reportDelay

@@ -7,7 +7,7 @@ import NetworkModel
 /// Expands the wildcard in a new pod's Service links before the node stores the pod. The stored pod
 /// lists every Service, so its containers can restart without the store, and under any release.
 extension AgentCore {
-  /// Accepts a desired pod, at once or when the Services of its namespace have been read.
+  /// Accepts a desired pod, immediately or after the Services of its namespace have been read.
   mutating func expandServiceLinks(
     of uid: String, _ spec: StoredPodSpec, _ context: inout StepContext
   ) {
@@ -39,7 +39,7 @@ extension AgentCore {
     perform(next, in: namespace, &context)
   }
 
-  /// The uids of the desired pods that wait for Services.
+  /// The UIDs of the desired pods that wait for Services.
   var podsAwaitingServices: [String] { services.values.flatMap(\.waiting.keys) }
 
   /// Drops a pod's pending expansion, and closes a watch that no other pod has used.

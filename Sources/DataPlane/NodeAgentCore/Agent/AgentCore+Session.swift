@@ -3,14 +3,15 @@ import EtcdAPI
 import Informers
 import JSON
 
-/// The node's side of the store: its heartbeat, what it is to do, what it reports.
+/// The node's session with the store: maintains the heartbeat, reads the desired state and writes
+/// status reports.
 extension AgentCore {
   // MARK: - Heartbeat
 
-  /// Puts the heartbeat under a lease of ours. Its mod revision is the fence of every write: an
-  /// agent whose heartbeat lapsed writes nothing more. An earlier life's lease is taken over while
-  /// it lives; the heartbeat is then written anew, so that what that life sent last cannot come
-  /// late.
+  /// Starts a session by writing the heartbeat key with this agent's lease. The key's mod revision
+  /// is the fencing token of every write, so an agent whose heartbeat has expired can write
+  /// nothing. The previous agent's lease is reused while it is valid; the key is then rewritten,
+  /// which fences off that agent's delayed writes.
   mutating func openSession(_ context: inout StepContext) {
     if let lease = session.lease {
       let id = call(.leaseKeepAlive(id: lease), &context)
@@ -113,7 +114,7 @@ extension AgentCore {
       context.log(
         "another node agent with this node name holds the heartbeat key in the store; "
           + "waiting for its lease to expire")
-      // Often enough to keep our own lease and to be there soon.
+      // Retry often enough to keep this agent's lease alive and to take over promptly.
       session.heartbeat = .disconnected(until: context.now + .seconds(1))
     }
   }
@@ -141,7 +142,8 @@ extension AgentCore {
     session.heartbeat = .established(
       AgentSession.ActiveHeartbeat(
         lease: lease, fence: fence, renewal: .due(context.now + renewalInterval)))
-    // What is desired and what is reported, both as of one revision; then only the former changes.
+    // List the desired state and the reports at one revision, and then watch only the desired
+    // state.
     session.informer = Informer(
       keys.prefix, watching: keys.desired, backoff: AgentSession.backoff)
     handleInformer(session.informer?.startListing(), &context)
@@ -177,7 +179,8 @@ extension AgentCore {
     }
   }
 
-  /// The heartbeat is no longer ours: another agent, or an outage longer than the lease.
+  /// Handles the loss of the heartbeat key, to another agent or after an outage longer than the
+  /// lease.
   mutating func handleLostHeartbeat(_ context: inout StepContext) {
     endSession("lost the node's heartbeat key in the store; starting a new session", &context)
   }
@@ -222,7 +225,7 @@ extension AgentCore {
     return id
   }
 
-  // MARK: - What is desired
+  // MARK: - Desired state
 
   mutating func handleDelivery(
     _ id: StoreWatchID, _ delivery: StoreDelivery, _ context: inout StepContext
@@ -291,7 +294,8 @@ extension AgentCore {
     publishSessionState(hasSession: true, &context)
   }
 
-  /// Before anything is written: what this agent has yet to find out must not replace what stands.
+  /// Restores pod health from the stored statuses before any write, so that a still unknown probe
+  /// result does not replace a known one.
   private mutating func restoreHealth(_ reported: [KeyValue], _ context: inout StepContext) {
     for entry in reported {
       guard let uid = NodeKeys.uid(of: entry.key, below: keys.actualPods),
@@ -321,7 +325,7 @@ extension AgentCore {
     }
   }
 
-  /// Refused once the heartbeat is another one, or the key is not as it was last seen.
+  /// Returns a transaction that fails if the heartbeat key or the written key has changed.
   private func transaction(_ write: ReportQueue.Write, fence: Int64) -> TxnRequest {
     let operation: RequestOp.Request =
       if let value = write.value {
@@ -359,7 +363,8 @@ extension AgentCore {
       }
       reports.writeConflicted(write, current: found.kvs.first, now: context.now)
     case .unknown:
-      // The write may still arrive after later ones; the next fence makes the store reject it.
+      // The write may still arrive after later ones. The new session's fencing token makes the
+      // store reject it.
       reports.writeFailed(write, retryAt: context.now)
       endSession(
         "the store did not confirm a status update; starting a new session with the store", &context

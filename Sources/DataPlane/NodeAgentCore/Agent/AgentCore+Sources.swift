@@ -3,9 +3,9 @@ import EtcdAPI
 import Informers
 import Objects
 
-/// Watches the ConfigMaps and Secrets that the node's pods read, for as long as one does.
+/// Watches each ConfigMap and Secret for as long as a pod on the node reads it.
 extension AgentCore {
-  /// Begins and ends watches until the pod has those that it needs.
+  /// Starts and cancels watches to match the ConfigMaps and Secrets that the pod needs.
   mutating func watchSources(of uid: String, _ context: inout StepContext) {
     let (needed, current) = (pods[uid]?.watchedSources ?? [], sourcesByPod[uid] ?? [])
     guard needed != current else { return }
@@ -19,13 +19,14 @@ extension AgentCore {
     }
     for key in needed.subtracting(current).inStoreOrder {
       if sources[key]?.informer.isListed == true {
-        // The agent's own informer has seen the pod, and all that was written before it.
+        // The agent's own informer has seen the pod, and everything that was written before it.
         let revision = min(pods[uid]?.storedSpec?.revision ?? 0, session.informer?.revision ?? 0)
         sources[key]?.readers[uid] = revision
         sources[key]?.informer.requireRevision(revision)
         handleInformer(sources[key]?.informer.dueAction(now: context.now), with: key, &context)
       } else {
-        // A read that begins now is newer than every pod; the answer to an earlier one is dropped.
+        // A read that starts now is newer than every pod. The response to an earlier read is
+        // dropped.
         sources[key, default: SourceWatch(key)].readers[uid] = 0
         handleInformer(sources[key]?.informer.startListing(), with: key, &context)
       }
@@ -78,7 +79,8 @@ extension AgentCore {
       notifyReaders(of: key, isChanged: !changes.isEmpty, &context)
     case .requestProgress(let watch): context.effects.append(.store(.requestProgress(watch)))
     case .pause(let status):
-      // A grant goes in the same revision as its last pod, and either watch may tell first.
+      // Access is revoked in the same revision that deletes the last pod, and either watch may
+      // report first.
       let isAwaited = sources[key]?.readers.keys.contains { pods[$0]?.sources == nil } == true
       guard isAwaited else { return }
       context.log(
@@ -97,7 +99,8 @@ extension AgentCore {
     }
   }
 
-  /// Gives a pod its sources once all are current. Answers whether they were news to it.
+  /// Passes a pod its ConfigMaps and Secrets once all are current. Returns whether they have
+  /// changed.
   private mutating func deliverSources(to uid: String, at moment: Moment) -> Bool {
     guard let keys = sourcesByPod[uid], keys == pods[uid]?.watchedSources else { return false }
     var contents = SourceContents()
@@ -114,7 +117,7 @@ extension AgentCore {
 }
 
 extension Sequence<ObjectKey> {
-  /// The order of a set must not reach an effect.
+  /// The keys in a deterministic order, because the order of a set must not affect the effects.
   fileprivate var inStoreOrder: [ObjectKey] {
     sorted { StoreKey.object($0).bytes < StoreKey.object($1).bytes }
   }

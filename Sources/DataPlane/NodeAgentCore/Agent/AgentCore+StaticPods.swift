@@ -1,9 +1,9 @@
 import Base
 
-/// Makes the node's static pods agree with their manifests.
+/// Reconciles the node's static pods with their manifests.
 extension AgentCore {
-  /// The manifests were read, after a change or because some time has passed. A pod that the node
-  /// has given up gets another try then, since no controller would replace it.
+  /// Handles the manifests, which are read after a change and periodically. A static pod that the
+  /// node has failed is then retried, because no controller would replace it.
   mutating func handle(staticPods manifests: [StaticPod], _ context: inout StepContext) {
     staticPods = manifests
     for uid in podUIDs where StaticPod.isStatic(uid) {
@@ -18,7 +18,8 @@ extension AgentCore {
     }
   }
 
-  /// A pod begins once its earlier version is gone, whose ports and files it may need.
+  /// Starts new static pods, each only after its previous version is removed, because it may need
+  /// the same ports and files.
   mutating func startStaticPods(_ context: inout StepContext) {
     for pod in staticPods where pods[pod.uid] == nil {
       guard !pods.keys.contains(where: { StaticPod.haveSameName($0, pod.uid) }) else { continue }

@@ -3,9 +3,9 @@ import EtcdAPI
 import JSON
 import Objects
 
-/// Passes the orders for volumes from the store to the host, and the outcomes back.
+/// Passes volume operations from the store to the host, and reports their results.
 extension AgentCore {
-  /// Takes all keys of the node, as they were at one revision.
+  /// Handles a list of all the node's keys at one revision.
   mutating func handleVolumeList(_ found: [KeyValue], _ context: inout StepContext) {
     var missing = volumes.names
     for entry in found {
@@ -16,7 +16,7 @@ extension AgentCore {
     for name in missing.sorted() { updateVolume(name, nil, &context) }
   }
 
-  /// `entry` is nil where the order's key is gone.
+  /// Handles a change of a volume's key. `entry` is nil if the key was deleted.
   mutating func updateVolume(_ name: String, _ entry: KeyValue?, _ context: inout StepContext) {
     if let entry {
       if let operation = Self.parseOperation(in: entry.value) {
@@ -37,7 +37,7 @@ extension AgentCore {
     }
   }
 
-  /// Starts the orders that are due.
+  /// Starts the volume operations that are due.
   mutating func startVolumeOperations(_ context: inout StepContext) {
     for (name, operation) in volumes.startDue(now: context.now) {
       // A mount that has been requested could stage the volume again after its release.

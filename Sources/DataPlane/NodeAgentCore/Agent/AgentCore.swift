@@ -3,38 +3,38 @@ public import EtcdAPI
 import Informers
 public import Objects
 
-/// The agent of one node minus its files, processes and sockets, as a value: makes the pods under
-/// `/nodes/<node>/desired/` so and reports under `/nodes/<node>/actual/`. It goes on without the
-/// store, from its own copy of what is desired.
+/// The state machine of a node agent, without any I/O. It runs the pods under
+/// `/nodes/<node>/desired/` and reports their status under `/nodes/<node>/actual/`. If the store is
+/// unavailable, it continues from its on-disk copy of the desired pods.
 ///
-///     store watch --> desired --> kept --\
-///     host --------> supplies ------------|
-///     runtime ----> record, supervisor ---+--> PodPlanner --> orders, supervisors, reports
-///     clock --------> tick --------------/
+///     store watch --> pod spec, saved on disk --\
+///     host ---------> prerequisites -------------|
+///     runtime ------> observed state ------------+--> PodPlanner --> desired state, reports
+///     clock --------> tick ---------------------/
 ///
-/// The same core runs pods as containers, as processes and in memory (`HollowNode`): whatever
-/// carries out `PodRuntimeCommand` and `PrerequisiteCommand` is the runtime.
+/// The same core runs pods as containers, as host processes and in memory (`HollowNode`), depending
+/// on what executes `PodRuntimeCommand` and `PrerequisiteCommand`.
 public struct AgentCore: Core, Sendable {
   public struct Configuration: Sendable {
     public var node: String
     public var backoff: RestartBackoff
-    /// Without a renewal for this long the store drops the heartbeat; renewed each third of it.
+    /// The TTL of the node's heartbeat lease in the store. It is renewed every third of the TTL.
     public var leaseSeconds: Int64 = 10
     /// Whether pods start with an empty service account token while no API server responds.
     public var isAPIServerOptional = false
-    /// What changes within this time is written once.
+    /// Status changes within this time are combined into one write.
     public var reportDelay = Duration.milliseconds(30)
-    /// How long the report of a pod that only begins waits for its containers to run.
+    /// How long the status report of a starting pod waits for its containers to run.
     public var startReportDelay = Duration.seconds(1)
     /// The interval between health checks of a local volume; nil for none.
     public var volumeCheckInterval: Duration?
-    /// Reports being written at once.
+    /// The maximum number of concurrent report writes.
     public var writesMax = 16
-    /// The number of new pods whose containers are being started at once; at least 1.
+    /// The maximum number of new pods whose containers start concurrently; at least 1.
     public var startsMax = Int.max
-    /// The runtime executes nothing: pods need not say what.
+    /// Whether the runtime only simulates containers, so that pods need no command.
     public var isHollow = false
-    /// The class of pods that choose none.
+    /// The default runtime class, for pods that do not specify one.
     public var runtime = RuntimeClass.process
     /// Whether pods other than static ones may run as host processes.
     public var allowsHostProcesses = true
@@ -43,11 +43,11 @@ public struct AgentCore: Core, Sendable {
     public var podPIDsMax: Int64?
     public var network = NetworkSettings()
     public var eviction = EvictionSettings()
-    /// The node's address; empty where it has none to tell.
+    /// The node's address, or an empty string if it has none to report.
     public var address = ""
-    /// Seeds waits after failures, so that not all nodes come back at once.
+    /// The seed for the jitter of retries, so that nodes do not all reconnect at the same time.
     public var entropy: UInt64 = 0
-    /// Receives the uid of the pod that is being read or planned.
+    /// Receives the UID of the pod that is being decoded or planned.
     public var crashContext: CrashContext?
 
     public init(node: String, backoff: RestartBackoff = RestartBackoff()) {
@@ -57,57 +57,59 @@ public struct AgentCore: Core, Sendable {
   }
 
   public enum Event: CoreEvent, Sendable {
-    /// Once, and before anything from the store: what an earlier life left on the node.
+    /// Sent once, before any store event, with the state that the previous agent left on the node.
     case start(RecoveredState)
     case store(StoreEvent)
     case runtime(PodRuntimeEvent)
     case prerequisite(uid: String, PrerequisiteEvent)
     indirect case volume(name: String, VolumeOutcome)
-    /// The host describes itself. Until it has, no pod is refused for want of room.
+    /// The host's description of itself. Until the first one, no pod is rejected for lack of
+    /// resources.
     indirect case nodeReport(NodeReport)
-    /// The host tells regularly what it has left.
+    /// The periodic measurement of the host's available resources.
     case resourcesMeasured([PressureSignal: AvailableResource])
-    /// Answers a `UsageScan` with the pods' uses by their uids, and the stocks after it.
+    /// The result of a `UsageScan`: the usage by pod UID, and the available resources afterwards.
     case usageScanned(
       PressureSignal, usage: [String: PodResourceUsage],
       available: [PressureSignal: AvailableResource])
-    /// The announcement that stands, if any. The first comes before `start`, in the same step.
+    /// The active shutdown request, if any. The first of these events precedes `start`, in the same
+    /// step.
     case shutdown(NodeShutdown?)
-    /// All pods that the host's manifests name now; no two have one name. It comes after `start`.
+    /// All pods that the host's manifests currently define, with unique names. It follows `start`.
     case staticPods([StaticPod])
     case tick
-    /// The agent ends; the pods go on, and so does the heartbeat until its lease lapses.
+    /// Stops the agent. The pods keep running, and the heartbeat remains until its lease expires.
     case stop
   }
 
   public enum Effect: Hashable, Sendable {
     case store(StoreEffect)
-    /// To be carried out in order; `PodRuntimeCommand` says which event answers it.
+    /// Execute these in order. `PodRuntimeCommand` documents the event that completes each one.
     case runtime(PodRuntimeCommand)
     case prerequisite(uid: String, PrerequisiteCommand)
-    /// To be answered once, by the event `volume`.
+    /// Respond exactly once, with the event `volume`.
     indirect case volume(name: String, DesiredVolumeState)
-    /// Record an event for people.
+    /// Record a Kubernetes Event.
     indirect case recordEvent(PodEventRecord)
-    /// Keep the lease for the next life, so that it takes the heartbeat up again.
+    /// Save the lease ID, so that the next agent can take over the heartbeat.
     case saveLease(Int64)
-    /// For who looks at the node from outside: whether the agent has a session with the store.
+    /// Publish to other processes whether the agent has a session with the store.
     case sessionChanged(Bool)
-    /// Tell whoever announced the shutdown how far it has come.
+    /// Report the progress of a shutdown to its requester.
     case shutdownProgress(NodeShutdown, NodeShutdown.Progress)
     case scanUsage(UsageScan)
-    /// A `tick` is wanted, at this time at the latest; each step asks anew.
+    /// Deliver a `tick` no later than this time. Each step requests it again.
     case wake(at: Instant)
     case log(LogMessage)
-    /// After `stop`: nothing more follows.
+    /// The last effect, after `stop`.
     case stopped
   }
 
-  /// What an earlier life of the agent left on the node.
+  /// The state that the previous agent left on the node.
   public struct RecoveredState: Hashable, Sendable {
     public var lease: Int64?
     public var pods: [StoredPod]
-    /// The names of the orders for which a CSI volume may be staged.
+    /// The attachment names for which a CSI volume may be staged.
     public var stagedVolumes: Set<String> = []
 
     public init(lease: Int64? = nil, pods: [StoredPod] = []) {
@@ -116,15 +118,16 @@ public struct AgentCore: Core, Sendable {
     }
   }
 
-  /// Tells whether this life of the agent has heard from the store what is desired.
+  /// Whether this agent process has read the desired state from the store yet.
   enum InitialSync: Equatable {
     case pending(until: Instant)
-    /// Pods that a reboot has ended begin again with what the node has.
+    /// The store has not responded in time. Pods that a reboot stopped restart from the on-disk
+    /// state.
     case overdue
     case completed
   }
 
-  /// One step's time and what follows from it.
+  /// The current time and the collected effects of one step.
   struct StepContext {
     let moment: Moment
     var now: Instant { moment.instant }
@@ -139,11 +142,11 @@ public struct AgentCore: Core, Sendable {
   let keys: NodeKeys
   let planner: PodPlanner
   var pods: [String: AgentPod] = [:]
-  /// When to plan a pod, or to try again what failed, if nothing happens before.
+  /// When to plan each pod again or retry a failed write, unless an event comes first.
   var requeueTimes: [String: Instant] = [:]
-  /// When to probe or look at a pod's containers next.
+  /// When to next probe or inspect each pod's containers.
   var nextProbeTimes: [String: Instant] = [:]
-  /// What the node has, as it last reported it; nil before that.
+  /// The node's resources as last reported by the host; nil before the first report.
   @IndirectOptional var nodeInfo: NodeSummary?
   @IndirectOptional var node: NodeReport?
   var pressureTracker: PressureTracker
@@ -152,7 +155,7 @@ public struct AgentCore: Core, Sendable {
   var staticPods: [StaticPod] = []
   var sources: [ObjectKey: SourceWatch] = [:]
   var sourcesByPod: [String: Set<ObjectKey>] = [:]
-  /// By namespace.
+  /// The Service watches, by namespace.
   var services: [String: ServiceWatch] = [:]
   var startQueue: StartQueue
   var volumes = DesiredVolumes()
@@ -207,7 +210,7 @@ public struct AgentCore: Core, Sendable {
     }
   }
 
-  /// Uids of the pods that the agent looks after, in order.
+  /// The sorted UIDs of the pods that the agent manages.
   public var podUIDs: [String] { pods.keys.sorted() }
 
   private mutating func start(_ recovered: RecoveredState, _ context: inout StepContext) {
@@ -216,7 +219,8 @@ public struct AgentCore: Core, Sendable {
       pods[stored.uid] = AgentPod(uid: stored.uid)
       pods[stored.uid]?.adopt(stored, for: decodingContext, at: context.moment)
     }
-    // Only now: those that run take their room before one that waits is judged.
+    // Plan only after all pods are added, so that running pods are counted before a pending one is
+    // admitted.
     for uid in podUIDs { plan(uid, &context) }
     initialSync = .pending(until: context.now + .seconds(configuration.leaseSeconds))
     session.lease = recovered.lease

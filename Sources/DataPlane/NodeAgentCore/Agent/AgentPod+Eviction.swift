@@ -1,14 +1,15 @@
 import Base
 
-/// The state of a pod that its node ends for reasons of the node's own.
+/// The state of a pod that the node terminates because of pressure or a shutdown.
 extension AgentPod {
-  /// Nobody waits any longer for a pod that is this far beyond its grace period.
+  /// How long after its grace period the node still waits for a pod to terminate.
   private static let terminationTimeout = Duration.seconds(30)
 
-  /// The terms on which the node ends the pod; nil unless it does.
+  /// The termination settings if the node is terminating the pod, or else nil.
   var disruption: DisruptionSettings? { (eviction ?? desiredState?.failure)?.disruption }
 
-  /// Nothing of the pod runs or will, and the host has taken back all of it that it can.
+  /// Whether no container runs or will run, and the host has released all of the pod's resources
+  /// that it can.
   var isTerminated: Bool {
     guard storedSpec != nil, pendingDesiredState == nil, !shouldRun else { return false }
     let progress = PodProgress(desiredState: desiredState, observedState: observedState)
@@ -32,12 +33,12 @@ extension AgentPod {
 
   func isTerminatingSoon(now: Instant) -> Bool {
     guard let disruption, let gracePeriodStart, !isTerminated else { return false }
-    // A pod may have been ending for long when it is told to hurry.
+    // A pod may have been terminating for a long time before an eviction shortens its grace period.
     let since = max(gracePeriodStart, evictedAt ?? gracePeriodStart)
     return now - since < .seconds(disruption.graceSecondsMax) + Self.terminationTimeout
   }
 
-  /// Tells whether an eviction would end the pod, or end it sooner.
+  /// Whether an eviction would terminate the pod, or terminate it sooner.
   func isEvictable(for threshold: MetThreshold) -> Bool {
     desiredState != nil && !isTerminated && threshold.disruption.isStricter(than: disruption)
   }

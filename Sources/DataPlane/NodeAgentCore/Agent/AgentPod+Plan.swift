@@ -1,22 +1,22 @@
 import Base
 import Objects
 
-/// Joins a pod's supplies and its planner: the planner says which attempts are due, and the
-/// supplies make their specs.
+/// Connects a pod's planner and its prerequisites: the planner decides which container attempts are
+/// due, and the prerequisites produce their specs.
 extension AgentPod {
   /// The state of the node that a plan depends on.
   struct NodeContext {
     let planner: PodPlanner
     let decodingContext: PodDecodingContext
-    /// Why the node has no room for the pod.
+    /// Why the node did not admit the pod, if it did not.
     let rejection: PodFailure?
     let hasStoreSession: Bool
-    /// The agent has waited in vain for the store since its start.
+    /// Whether the store has been unreachable since the agent started, for longer than the lease.
     let isInitialSyncOverdue: Bool
     let isAPIServerOptional: Bool
-    /// The pod waits in the `StartQueue`. Only its images are fetched meanwhile.
+    /// Whether the pod is waiting in the `StartQueue`. Only its images are pulled in the meantime.
     let isQueuedForStart: Bool
-    /// The orders for the CSI volumes that pods may mount, by name.
+    /// The CSI volumes that pods may mount, by attachment name.
     let usableVolumes: [String: DesiredVolumeState.MountParameters]
   }
 
@@ -57,7 +57,8 @@ extension AgentPod {
     prerequisites.defersAPIAccess ? SourceContents() : sources
   }
 
-  /// Containers that have never run fetch theirs too, so that no pull waits for an init container.
+  /// Also pulls the images of containers that have never run, so that no pull waits for an init
+  /// container.
   private mutating func fetchImages(
     of setup: PodSetup, due: [String: Int], _ context: inout PrerequisiteContext
   ) {
@@ -74,7 +75,7 @@ extension AgentPod {
     _ node: NodeContext, _ context: inout PrerequisiteContext
   ) -> ContainerSpec? {
     guard let sources = usableSources else {
-      // A node goes on without the store: the container is started as it was the last time.
+      // Without the store, the container restarts with its previous spec.
       guard !node.hasStoreSession, let last = desiredState?[template.name]?.spec,
         last.oci?.sandboxID == readySandbox.sandbox.id, last.oci?.imageName == template.imageName,
         last.oci?.resources == template.resources

@@ -2,58 +2,63 @@ import Base
 import JSON
 import Objects
 
-/// What the agent knows of one pod. What is kept on the node survives; the rest is found again.
+/// The agent's state for one pod. It has three main parts: the pod object from the store
+/// (`desired`), the container state that the supervisor should reach (`desiredState`), and the
+/// state that the supervisor reports (`observedState`). These are persisted on the node; everything
+/// else is rebuilt after a restart.
 ///
-/// Each look into the table of pods copies this value, so its large parts are indirect.
+/// Each dictionary lookup copies this value, so its large fields are stored indirectly.
 struct AgentPod: Sendable {
   let uid: String
-  /// As it is kept on the node; nil until it was kept for the first time.
+  /// The pod object as saved on the node's disk; nil until the first save completes.
   private(set) var storedSpec: StoredPodSpec?
-  /// Newer than what is kept.
+  /// A newer pod object from the store that has not been saved to disk yet.
   var pendingSpec: StoredPodSpec?
   var isSavingSpec = false
   private(set) var intent = PodPlanner.Intent.remove(graceSeconds: Pod.graceSecondsDefault)
-  /// The desired pod, where it can be run at all.
+  /// The decoded pod, or nil if its spec is invalid.
   @IndirectOptional private(set) var pod: Pod?
   @Indirect private var summary = PodSpecSummary()
-  /// Only a static pod has this, to report it.
+  /// The manifest of a static pod, which is included in its status report; nil for other pods.
   private var manifest: JSONValue?
-  /// What it asks of the node.
+  /// The pod's scheduling requirements, such as resource requests and host ports.
   private(set) var requirements = PodRequirements.none
   private(set) var evictionRank = EvictionRank(.empty)
-  /// The node's labels, as they were when the pod was bound; nil if nobody told them.
+  /// The node's labels at the time when the pod was bound, or nil if they are unknown.
   private(set) var nodeLabels: [String: String]?
   private var runtime = RuntimeClass.process
   /// The ConfigMaps and Secrets that the pod reads.
   private var sourceKeys: Set<ObjectKey> = []
-  /// Nil until all of them were read.
+  /// The contents of the pod's ConfigMaps and Secrets; nil until all of them have been read.
   private(set) var sources: SourceContents? = SourceContents()
-  /// When this life of the agent found room for the pod.
+  /// When this agent process admitted the pod.
   var admittedAt: Moment?
   @IndirectOptional var resizeRejection: WaitingReason?
   @Indirect var prerequisites = PodPrerequisites()
   @IndirectOptional private(set) var desiredState: DesiredPodState?
-  /// Orders that are being written: nothing is planned until they are.
+  /// The desired state that is being written to disk. The pod is not planned until the write
+  /// finishes.
   @IndirectOptional var pendingDesiredState: DesiredPodState?
   @IndirectOptional private(set) var observedState: ObservedPodState?
-  /// Somebody holds the supervisor's lock.
+  /// Whether a process holds the supervisor's lock.
   private var isSupervisorLockHeld = false
-  /// A supervisor that this agent started has not ended.
+  /// Whether a supervisor that this agent started is still running.
   private var hasChildSupervisor = false
   private var exitObservedTimes: [String: Instant] = [:]
   private var lastExitedAttempts: [String: Int] = [:]
   private(set) var supervisorBackoff = SupervisorBackoff()
-  /// Why the last supervisor did nothing.
+  /// Why the last supervisor failed, if it did.
   private var supervisorError: String?
   @Indirect var health = PodHealth()
   private var activeDeadline: Instant?
   private(set) var gracePeriodStart: Instant?
-  /// The reason for which this life of the agent has given the pod up.
+  /// The reason for which this agent process has evicted the pod.
   @IndirectOptional private(set) var eviction: PodFailure?
   private(set) var evictedAt: Instant?
-  /// The terms on which the containers are stopped until the node starts again.
+  /// Set while the containers are stopped for a node shutdown, to be restarted when the node starts
+  /// again.
   private(set) var suspension: DisruptionSettings?
-  /// Gathered here until the next plan tells them.
+  /// The events that the next planning pass records.
   var pendingEvents: [EventMessage] = []
 
   init(uid: String) {
@@ -66,16 +71,17 @@ struct AgentPod: Sendable {
   /// Whether `spec.os` allows the pod to run on Linux.
   var runsOnLinux: Bool { (summary.operatingSystem ?? "linux") == "linux" }
 
-  /// What was last asked for, kept or not.
+  /// The most recent pod object, whether or not it has been saved.
   var latestSpec: StoredPodSpec? { pendingSpec ?? storedSpec }
 
-  /// The variables of host processes are read with the pod: nothing can be planned before.
+  /// Whether planning must wait for ConfigMaps and Secrets. The environment of host processes is
+  /// resolved when the pod is decoded.
   var awaitsSources: Bool {
     guard case .run = intent, disruption == nil else { return false }
     return sources == nil && runtime == .process
   }
 
-  /// The ConfigMaps and Secrets that are to be watched for it.
+  /// The ConfigMaps and Secrets that must be watched for the pod.
   var watchedSources: Set<ObjectKey> {
     let isFinished =
       storedSpec?.isKeyDeleted == true
@@ -83,28 +89,30 @@ struct AgentPod: Sendable {
     return isFinished && !shouldRun ? [] : sourceKeys
   }
 
-  /// It is wanted, and has neither ended by itself nor been given up.
+  /// Whether the pod should run: it is not deleted, has not completed, and has not been failed by
+  /// the node.
   var shouldRun: Bool {
     guard case .run(let pod) = intent, desiredState?.failure == nil else { return false }
     return !PodProgress(desiredState: desiredState, observedState: observedState).isFinished(pod)
   }
 
-  /// Whether the pod's spec and orders are on disk. Otherwise it is planned when the write ends.
+  /// Whether the pod's spec and desired state are on disk. Otherwise it is planned when the write
+  /// ends.
   var canPlan: Bool { hasSpec && pendingDesiredState == nil }
 
-  /// Whether sandbox, network and volumes are to stand and to be kept up to date.
+  /// Whether the sandbox, network and volumes must exist and be kept up to date.
   var needsSandbox: Bool {
     if case .stop = intent { return desiredState?.sandbox != nil }
     return shouldRun && (desiredState != nil || admittedAt != nil)
   }
 
-  /// It is on the way to its first container, and waits for nothing but this host.
+  /// Whether the pod is starting its first container, and waits only for work on this host.
   var isStarting: Bool {
     observedState?.containers.isEmpty != false && shouldRun && !prerequisites.isBlocked
   }
 
-  /// A pod that runs here, or is to, counts against what others may have; not so one that was
-  /// deleted by force, as for the kubelet.
+  /// Whether the pod's requests count against the node's capacity: it runs or is about to. As in
+  /// the kubelet, a force-deleted pod does not count.
   var holdsResources: Bool {
     guard storedSpec?.isKeyDeleted == false else { return false }
     guard let desiredState = pendingDesiredState ?? desiredState else {
@@ -113,7 +121,7 @@ struct AgentPod: Sendable {
     return !desiredState.isReleased && desiredState.failure == nil
   }
 
-  /// Whether it asks for other resources than it was given.
+  /// Whether the resources in the spec differ from those in the desired state.
   var needsResize: Bool {
     guard let setup = pod?.setup, let desiredState = pendingDesiredState ?? desiredState,
       desiredState.sandbox != nil
@@ -123,7 +131,7 @@ struct AgentPod: Sendable {
     return setup.resources != desiredState.resources
   }
 
-  /// Its requests as the node has granted them.
+  /// The resource requests that the node has allocated to the pod.
   var allocated: ResourceAmounts {
     var amounts = requirements.requests
     if needsResize, let applied = desiredState?.resources.total.requests {
@@ -133,13 +141,13 @@ struct AgentPod: Sendable {
     return amounts
   }
 
-  // MARK: - What is desired
+  // MARK: - Spec changes
 
   mutating func specSaved(
     _ stored: StoredPod, for decodingContext: PodDecodingContext, at moment: Moment
   ) {
     let (isFirst, isFirstSpec) = (storedSpec == nil, !hasSpec)
-    // Containers that were found without a spec have no probes yet.
+    // Containers that were recovered without a spec have no probes yet.
     if isFirstSpec { health = PodHealth() }
     if isFirst {
       desiredState = stored.desiredState
@@ -153,15 +161,16 @@ struct AgentPod: Sendable {
     if isFirstSpec { health.adopt(now: moment.instant) }
   }
 
-  /// The drain comes before the grace period, and so takes nothing from it. It is never the longer
-  /// of the two: a short grace period asks for haste.
+  /// Sets the start of the grace period. Connection draining comes first, so it does not shorten
+  /// the grace period. It never takes longer than the grace period, because a short one indicates
+  /// urgency.
   private mutating func updateGracePeriodStart(now: Instant) {
     var drainSeconds = 0
     switch intent {
     case .run where disruption == nil && suspension == nil:
       gracePeriodStart = nil
       return
-    // It was deleted before the node gave it up, so the control plane says how long it drains.
+    // The pod was deleted before the node evicted it, so the control plane sets the drain time.
     case .stop(let pod)
     where disruption?.drains != false && desiredState?.failure?.disruption == nil:
       drainSeconds = min(pod.drainSeconds, pod.gracePeriodSeconds)
@@ -174,20 +183,22 @@ struct AgentPod: Sendable {
     gracePeriodStart = min(start, gracePeriodStart ?? start)
   }
 
-  /// Gives the pod up. One that is ending already keeps its cause, and only has to hurry.
+  /// Evicts the pod. A pod that is already terminating keeps its reason, but may get a shorter
+  /// grace period.
   mutating func evict(_ failure: PodFailure, now: Instant) {
     eviction = failure
     evictedAt = now
     updateGracePeriodStart(now: now)
   }
 
-  /// Stops the containers without failing the pod, or with nil lets them start again.
+  /// Stops the containers without failing the pod, or allows them to start again if `settings` is
+  /// nil.
   mutating func suspend(_ settings: DisruptionSettings?, now: Instant) {
     suspension = settings
     updateGracePeriodStart(now: now)
   }
 
-  /// Takes a pod of which an earlier life of the agent may have left anything on the host.
+  /// Adopts a pod from the previous agent, which may have left any of its resources on the host.
   mutating func adopt(
     _ stored: StoredPod, for decodingContext: PodDecodingContext, at moment: Moment
   ) {
@@ -274,7 +285,7 @@ struct AgentPod: Sendable {
     return pod
   }
 
-  /// A pod stays in the class that it began in, whatever becomes of the node's choice.
+  /// The runtime class in which the pod started. It stays fixed even if the node's default changes.
   private var startedRuntime: RuntimeClass? {
     guard let desiredState = pendingDesiredState ?? desiredState else { return nil }
     if desiredState.sandbox != nil { return .containers }
@@ -302,7 +313,7 @@ struct AgentPod: Sendable {
       of: .init { $0.containers = waiting }, in: pod.metadata.namespaceOrDefault)
   }
 
-  // MARK: - What happens
+  // MARK: - Runtime events
 
   mutating func desiredStateSaved(_ desiredState: DesiredPodState) {
     for container in desiredState.containers where container.stop != nil && runtime == .containers {
@@ -318,7 +329,7 @@ struct AgentPod: Sendable {
     pendingDesiredState = nil
   }
 
-  /// Takes what the supervisor wrote and remembers when each end was first seen.
+  /// Stores the supervisor's observed state, and records when each exit was first seen.
   mutating func observe(
     _ observedState: ObservedPodState?, isSupervisorLockHeld: Bool, backoff: RestartBackoff,
     at moment: Moment
@@ -338,7 +349,7 @@ struct AgentPod: Sendable {
     }
   }
 
-  /// Returns the kubelet's event for a container that has newly ended and must wait to restart.
+  /// Returns the kubelet's event for a container that has just exited and must wait to restart.
   private func backoffEvent(forExitOf container: ObservedContainerState, _ backoff: RestartBackoff)
     -> EventMessage?
   {
@@ -354,14 +365,14 @@ struct AgentPod: Sendable {
       container: name)
   }
 
-  /// Answers the names of the containers that newly run.
+  /// Stores the observed state, and returns the names of the newly running containers.
   @discardableResult
   private mutating func setObservedState(_ observedState: ObservedPodState?, at moment: Moment)
     -> [String]
   {
     self.observedState = observedState
     let now = moment.instant
-    // Wall time: the deadline counts on through the agent's death and the node's.
+    // Uses wall time, so that the deadline survives restarts of the agent and the node.
     if let first = desiredState?.admittedAt ?? observedState?.firstStart,
       let seconds = pod?.activeDeadlineSeconds
     {
@@ -383,7 +394,8 @@ struct AgentPod: Sendable {
     return health.update(observedState, of: pod, at: moment)
   }
 
-  /// Takes the answer of a probe, a hook or a look, and tells whether anything follows from it.
+  /// Handles the result of a probe, hook or process inspection. Returns whether the pod must be
+  /// planned again.
   mutating func handle(_ outcome: ContainerCallResult, of call: ContainerCall, now: Instant) -> Bool
   {
     let before = (health.results(of: pod), health.isSettling)
@@ -396,7 +408,7 @@ struct AgentPod: Sendable {
     supervisorBackoff.started(now: now)
   }
 
-  /// Forgets a supervisor's failure once its successor is running. Returns when to check again.
+  /// Clears a supervisor's error once its successor is running stably. Returns when to check again.
   mutating func checkSupervisor(now: Instant) -> Instant? {
     guard supervisorError != nil, let due = supervisorBackoff.stableAt else { return nil }
     if due > now { return due }
@@ -429,7 +441,7 @@ struct AgentPod: Sendable {
     if supervisorError != nil { view.health.ready = [] }
     view.runtime = runtime
     view.hasNoHostResources = prerequisites.host.isEmpty
-    // The kubelet's word for what its runtime could not make.
+    // The kubelet's reason for a container that the runtime could not create.
     view.waitingReason = supervisorError.map {
       WaitingReason(reason: "CreateContainerError", message: $0)
     }
@@ -450,7 +462,7 @@ struct AgentPod: Sendable {
     return view
   }
 
-  /// Nil if nobody can say what is to be asked: the pod cannot be read.
+  /// Returns the input for the pod's probes, or nil if the pod's spec is invalid.
   func probeTarget(host: String) -> PodHealth.Target? {
     pod.map {
       PodHealth.Target(
@@ -461,10 +473,10 @@ struct AgentPod: Sendable {
 
   // MARK: - Reporting
 
-  /// `host` holds the node's addresses.
+  /// Returns the pod's status report. `host` contains the node's addresses.
   func report(backoff: RestartBackoff, host: [String]) -> PodReport {
     var view = view
-    // Until it is forgotten, a pod whose key is gone shows as one that is being stopped.
+    // Until it is removed, a pod whose key was deleted is reported as terminating.
     if case .remove = intent, let pod { view.intent = .stop(pod) }
     var status = PodStatus(view, backoff: backoff)
     if let desiredState, status.startTime != nil || desiredState.sandbox != nil, !host.isEmpty {

@@ -2,25 +2,24 @@ import Base
 import EtcdAPI
 import Informers
 
-/// The node's session with the store: whose heartbeat stands, and how far the desired pods are
-/// read.
+/// The state of the node's session with the store: its heartbeat, and the informer for its desired
+/// state.
 ///
-///     apart --> asking (does the known lease live?) --> planting --> held --> (renewals)
-///         \---> granting ----------------------------/     |           |
-///                                                       contested <--- apart (fence lost)
+///     disconnected --> checkingLease --> creating --> established --> (renewals)
+///          ^   \-----> grantingLease ----/   |             |
+///          \-------- held by another agent --/-- key lost -/
 struct AgentSession: Sendable {
-  /// The lease that this node's heartbeat stands under, or is to.
+  /// The lease to which the node's heartbeat key is or will be attached.
   var lease: Int64?
   var heartbeat = Heartbeat.disconnected(until: nil)
-  /// Follows what is desired; nil without a heartbeat.
+  /// Watches the desired state; nil without a heartbeat.
   var informer: Informer?
-  /// The list that it has asked for.
+  /// The informer's list request in progress.
   var pendingList: StoreCallID?
-  /// Writes of reports under way, by call.
+  /// The report writes in progress, by call ID.
   var writes: [StoreCallID: ReportQueue.Write] = [:]
-  /// What was last told to the outside.
+  /// The session state that was last published to other processes.
   var isConnected = false
-  /// In a row.
   private var consecutiveFailures = 0
   private var lastCall: UInt64 = 0
   private var lastWatch: UInt64 = 0
@@ -28,19 +27,19 @@ struct AgentSession: Sendable {
   static let backoff = Backoff(first: .milliseconds(500), longest: .seconds(5))
 
   enum Heartbeat: Equatable, Sendable {
-    /// No session; the next attempt begins at the time, or with the start.
+    /// There is no session. The next attempt starts at `until`, or with the agent if that is nil.
     case disconnected(until: Instant?)
     case checkingLease(StoreCallID, lease: Int64)
     case grantingLease(StoreCallID)
     case creating(StoreCallID, lease: Int64)
-    /// A heartbeat without a lease is nobody's and would stand for ever; one under our lease is an
-    /// earlier life's: it is written anew under ours.
+    /// The key is being rewritten with this agent's lease. Either it had no lease and would never
+    /// expire, or the previous agent wrote it with the same lease.
     case replacing(StoreCallID, lease: Int64)
     case established(ActiveHeartbeat)
   }
 
-  /// The node's hold on its keys: while the heartbeat has the mod revision `fence`, nobody else has
-  /// it, and nothing that this node sent under an earlier fence is taken.
+  /// An established heartbeat. While the key has the mod revision `fence`, no other agent owns it,
+  /// and the store rejects all writes that this node sent with an earlier fence.
   struct ActiveHeartbeat: Equatable, Sendable {
     let lease: Int64
     let fence: Int64
@@ -56,10 +55,10 @@ struct AgentSession: Sendable {
     if case .established(let activeHeartbeat) = heartbeat { activeHeartbeat } else { nil }
   }
 
-  /// Reports of this hold may be written: what stands was read.
+  /// Whether reports may be written, which requires that this session has listed the existing keys.
   var canWrite: Bool { informer?.isListed ?? false }
 
-  /// When something is to be done although nothing happens.
+  /// The times at which the session needs a tick.
   var dueTimes: [Instant] {
     var times: [Instant] = []
     switch heartbeat {
@@ -84,7 +83,7 @@ struct AgentSession: Sendable {
 
   mutating func resetBackoff() { consecutiveFailures = 0 }
 
-  /// How long to wait after another failure.
+  /// Counts a failure, and returns the delay before the next attempt.
   mutating func nextBackoff(_ random: inout PRNG) -> Duration {
     consecutiveFailures += 1
     return Self.backoff.delay(afterFailures: consecutiveFailures, random: &random)

@@ -1,7 +1,7 @@
 public import Base
 import Objects
 
-/// The keys of one node: desired is written for it, actual by it.
+/// The store keys of one node. The control plane writes `desired`, and the node writes `actual`.
 public struct NodeKeys: Equatable, Sendable {
   public let node: String
 
@@ -27,7 +27,8 @@ public struct NodeKeys: Equatable, Sendable {
     StoreKey.actualVolume(node: node, name: name).bytes
   }
 
-  /// The volume whose order has this key; nil for other keys, and for names unfit for a folder.
+  /// Returns the volume name in a desired volume's key, or nil for other keys and invalid directory
+  /// names.
   func volume(forKey key: Bytes) -> String? {
     guard case .desiredVolume(_, let name)? = StoreKey(key), Self.isValidName(name) else {
       return nil
@@ -35,14 +36,14 @@ public struct NodeKeys: Equatable, Sendable {
     return name
   }
 
-  /// The pod that a key below `parent` names; nil where it names none.
+  /// Returns the pod UID in a key below `parent`, or nil if the key contains none.
   public static func uid(of key: Bytes, below parent: Bytes) -> String? {
     guard key.hasPrefix(parent), let uid = key.dropFirst(parent.count).utf8, Pod.isValidUID(uid)
     else { return nil }
     return uid
   }
 
-  /// Whether a name can be a node's: an RFC 1123 subdomain, as Kubernetes asks for.
+  /// Whether a name is a valid node name: an RFC 1123 subdomain, as in Kubernetes.
   public static func isValidName(_ name: String) -> Bool {
     let labels = name.split(byte: ".", omittingEmptySubsequences: false)
     return name.utf8.count <= 253

@@ -1,8 +1,8 @@
-/// Where a pod is reached. Each list has at most one address of each family.
+/// The IP addresses of a pod and its node. Each list has at most one address of each family.
 public struct PodAddresses: Equatable, Sendable {
-  /// The node's own addresses; empty where it has none to tell.
+  /// The node's addresses; empty if it has none to report.
   public var host: [String]
-  /// The addresses that the network gave the pod; empty where it shares its host's.
+  /// The addresses that the network assigned to the pod; empty if it uses the host network.
   public var assigned: [String]
 
   public init(host: [String] = [], assigned: [String] = []) {
@@ -10,6 +10,6 @@ public struct PodAddresses: Equatable, Sendable {
     self.assigned = assigned
   }
 
-  /// The pod's addresses, be they its own or its host's.
+  /// The pod's effective addresses: its own, or else the node's.
   public var pod: [String] { assigned.isEmpty ? host : assigned }
 }

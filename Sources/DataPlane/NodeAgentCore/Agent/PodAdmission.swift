@@ -2,13 +2,14 @@ import Base
 import JSON
 import Objects
 
-/// Whether a node takes a pod that nobody has begun yet. The scheduler has asked the same, but not
-/// for pods that name their node themselves, nor with what other schedulers place here.
+/// Decides whether a node admits a new pod. The scheduler has checked the same conditions, but not
+/// for pods that set `nodeName` themselves, and without the pods of other schedulers.
 ///
-/// Kubernetes: the kubelet's lifecycle/predicate.go; its order, and the first refusal counts.
+/// Follows the kubelet's lifecycle/predicate.go: the checks have the same order, and the first
+/// failure is reported.
 struct PodAdmission {
   let node: String
-  /// Nil: not known yet.
+  /// Nil until the node's resources are known.
   let nodeInfo: NodeSummary?
   private var podCount: Int64 = 0
   private var used = ResourceAmounts()
@@ -19,7 +20,7 @@ struct PodAdmission {
     self.nodeInfo = nodeInfo
   }
 
-  /// A pod that is here already. `allocated` is what it has, where that is not what it asks for.
+  /// Counts a pod that is already on the node. `allocated` overrides its requests.
   mutating func add(_ pod: PodRequirements, allocated: ResourceAmounts? = nil) {
     podCount += 1
     used.add(allocated ?? pod.requests)
@@ -35,7 +36,7 @@ struct PodAdmission {
     return failure(of: pod.requirements, nodeLabels: pod.nodeLabels)
   }
 
-  /// `nodeLabels`: nil if they are not known.
+  /// `nodeLabels` is nil if the labels are unknown.
   func failure(of pod: PodRequirements, nodeLabels: [String: String]?) -> PodFailure? {
     if let failure = resourceFailure(for: pod) { return failure }
     if let nodeLabels {
@@ -54,8 +55,8 @@ struct PodAdmission {
       "NodePorts", "node(s) didn't have free ports for the requested pod ports")
   }
 
-  /// Why a pod that is here cannot have these requests: never on this node, or not beside the
-  /// others.
+  /// Returns why a pod cannot be resized to these requests: they exceed the node's capacity
+  /// (Infeasible) or its free resources (Deferred).
   func rejection(ofResizeTo pod: PodRequirements) -> WaitingReason? {
     guard let resourceFailure = resourceFailure(for: pod) else { return nil }
     let fitsAlone = PodAdmission(node: node, nodeInfo: nodeInfo).resourceFailure(for: pod) == nil
@@ -75,7 +76,7 @@ struct PodAdmission {
       ("cpu", requested.cpuMilli, used.cpuMilli, allocatable.cpuMilli),
       ("memory", requested.memoryBytes, used.memoryBytes, allocatable.memoryBytes),
     ]
-    // What the node does not speak of is not its to refuse.
+    // Resources that the node does not report are not checked.
     let others = allocatable.others.map { resource in
       (
         resource.name, requested.amount(of: resource.name), used.amount(of: resource.name),
@@ -95,14 +96,14 @@ struct PodAdmission {
 }
 
 extension AgentCore {
-  /// The node's address of each family; empty where it has none to tell.
+  /// The node's address of each family; empty if it has none to report.
   var nodeAddresses: [String] {
     guard !configuration.address.isEmpty else { return [] }
     let second = configuration.network.ipv6?.nodeAddress.map { ["\($0)"] }
     return [configuration.address] + (second ?? [])
   }
 
-  /// How desired pods are to be read here.
+  /// The node's settings for decoding pods.
   var decodingContext: PodDecodingContext {
     var decodingContext = PodDecodingContext()
     decodingContext.isHollow = configuration.isHollow
@@ -118,8 +119,7 @@ extension AgentCore {
     return decodingContext
   }
 
-  /// Judges a pod that is new here, or that asks for other resources. Answers why a new one is not
-  /// taken.
+  /// Runs admission for a new pod or a resize. Returns the reason if a new pod is rejected.
   mutating func admit(_ uid: String, _ context: inout StepContext) -> PodFailure? {
     guard let pod = pods[uid], case .run = pod.intent else { return nil }
     let rejection =
@@ -144,7 +144,7 @@ extension AgentCore {
     return nil
   }
 
-  /// What the node has left beside one pod.
+  /// Returns an admission check that counts all pods except the given one.
   func admission(excluding uid: String) -> PodAdmission {
     var admission = PodAdmission(node: configuration.node, nodeInfo: nodeInfo)
     for (other, pod) in pods where other != uid && pod.holdsResources {

@@ -1,34 +1,37 @@
-/// The border between the agent's core and what runs the pods: processes under supervisors, or
-/// containers in memory. Commands out, events in.
+/// A command from the agent's core to the pod runtime, which runs supervisor processes or simulates
+/// containers in memory. Each command is followed by these events:
 ///
-///     keep --> kept | notKept        order --> ordered | notOrdered
-///     startSupervisor --> (observed)* --> supervisorEnded        call --> called
+///     saveSpec --> specSaved | specSaveFailed                call --> callCompleted
+///     saveDesiredState --> desiredStateSaved | desiredStateSaveFailed
 public indirect enum PodRuntimeCommand: Hashable, Sendable {
-  /// Make the desired pod durable; nothing follows from it before. Answered by `specSaved` or `specSaveFailed`.
+  /// Save the pod's spec to disk, before it takes effect. Completed by `specSaved` or
+  /// `specSaveFailed`.
   case saveSpec(uid: String, StoredPodSpec)
-  /// Make these orders durable and let the supervisor read them, if there is one. Answered by
+  /// Save the desired state to disk and notify the supervisor, if there is one. Completed by
   /// `desiredStateSaved` or `desiredStateSaveFailed`.
   case saveDesiredState(uid: String, DesiredPodState)
-  /// Start a supervisor; it cleans up what a lost one left behind before it obeys the orders.
-  /// Answered by `supervisorExited` once it has ended or could not be started.
+  /// Start a supervisor, which first cleans up after its predecessor. Any number of `observed`
+  /// events follow, and `supervisorExited` when it has exited or could not be started.
   case startSupervisor(uid: String)
-  /// Do something to a container that runs. Answered by `callCompleted`, at the latest at its time-out.
+  /// Run a probe, hook or inspection on a running container. Completed by `callCompleted`, at the
+  /// latest at its timeout.
   case call(ContainerCall)
-  /// Nothing of the pod runs and nobody wants it: it is no pod of this node any more.
+  /// Remove a deleted pod from the node. None of its containers is running.
   case removePod(uid: String)
 }
 
-/// One question to a container, or one thing done to it.
+/// One probe, lifecycle hook or process inspection for a container.
 public struct ContainerCall: Hashable, Sendable {
   public var uid: String
-  /// As it runs: a command beside it gets the same variables and folder.
+  /// The spec of the running container. An exec command gets the same environment and working
+  /// directory.
   public var spec: ContainerSpec
   public var attempt: Int
-  /// The container's first process.
+  /// The container's main process.
   public var process: ProcessIdentity
   public var purpose: Purpose
   public var action: ContainerAction
-  /// The pod's own address.
+  /// The pod's IP address.
   public var address: String
   public var timeout: Duration
 
@@ -43,26 +46,26 @@ public struct ContainerCall: Hashable, Sendable {
 }
 
 public enum ContainerCallResult: Hashable, Sendable {
-  /// What `ContainerAction.inspect` found.
+  /// The result of `ContainerAction.inspect`.
   case inspected(ProcessActivity)
   case succeeded
   /// The probe counts as successful, but did not check the container.
   case warning(String)
-  /// Why, in one line.
+  /// The value is a one-line error message.
   case failed(String)
-  /// The command could not be started, which says nothing about the container's health.
+  /// The command could not be started, which does not indicate the container's health.
   case errored(String)
 }
 
-/// What a process does at this moment.
+/// The current scheduling state of a container's main process.
 public enum ProcessActivity: Hashable, Sendable {
-  /// It waits at its gate and has not begun with its program.
+  /// The process is paused before exec.
   case paused
-  /// It, or another thread of its container, is runnable or waits for a disk.
+  /// The process, or another thread in its container, is runnable or waiting for disk I/O.
   case busy
-  /// It waits for something: time, a peer, a child.
+  /// The process is sleeping, for example on a timer, a socket or a child.
   case waiting
-  /// Every thread of every process in its container waits: it has done what it does at its start.
+  /// All threads of all processes in the container are sleeping, so its startup work is done.
   case idle
   case exited
 }
@@ -72,16 +75,16 @@ public indirect enum PodRuntimeEvent: Hashable, Sendable {
   case specSaveFailed(uid: String)
   case desiredStateSaved(uid: String, DesiredPodState)
   case desiredStateSaveFailed(uid: String)
-  /// What the supervisor wrote and whether one holds the pod, after either may have changed.
+  /// The observed state and whether a supervisor is running, sent after either may have changed.
   case observed(uid: String, ObservedPodState?, isSupervised: Bool)
-  /// A process that the record lists as running has exited.
+  /// A process that the observed state lists as running has exited.
   case exitUnrecorded(uid: String, ProcessIdentity)
   case callCompleted(ContainerCall, ContainerCallResult)
-  /// Sent after an `observed` that was read after the end.
+  /// Follows an `observed` event with the state after the supervisor's exit.
   case supervisorExited(uid: String, SupervisorExit)
 }
 
-/// A pod as it is kept on its node.
+/// A pod's state as stored on its node's disk.
 public struct StoredPod: Hashable, Sendable {
   public var uid: String
   public var spec: StoredPodSpec

@@ -2,24 +2,24 @@ import Base
 import EtcdAPI
 import JSON
 
-/// What this node wants to stand under its own keys, and what it knows to stand there. Reports are
-/// levels: a newer one replaces an older one that has not been written yet, and one that equals
-/// what stands is not written at all.
+/// The queue of status reports that the node writes to its keys in the store. It is
+/// level-triggered: a newer report replaces an unwritten older one, and a report that equals the
+/// stored value is not written.
 ///
-/// Each write compares the key's mod revision: one whose outcome was unknown and that arrives late
-/// can never replace a newer one.
+/// Each write compares the key's mod revision, so a delayed write with an unknown outcome can never
+/// replace a newer one.
 struct ReportQueue: Sendable {
   private var desired: [Bytes: DesiredValue] = [:]
   private var stored: [Bytes: StoredValue] = [:]
-  /// When each key may be written whose value in the store is not known to be the wanted one.
+  /// When to write each key whose stored value is not known to be the desired one.
   private var due: [Bytes: Instant] = [:]
   private var inFlight: Set<Bytes> = []
-  /// Keys whose last write may have been done or not: what stands there must be found out, though
-  /// it seems to be what is wanted.
+  /// The keys whose last write has an unknown outcome. They are written again even if the stored
+  /// value seems to be the desired one.
   private var uncertain: Set<Bytes> = []
 
-  /// The value that a key should get. A pod's report becomes text only when it is compared or sent,
-  /// because most reports of a pod that begins are replaced before that.
+  /// The desired value of a key. A pod's report is encoded only when it is compared or sent,
+  /// because most reports of a starting pod are replaced before that.
   private enum DesiredValue: Sendable {
     case text(Bytes)
     case pod(PodReport)
@@ -41,45 +41,46 @@ struct ReportQueue: Sendable {
   struct Write: Hashable, Sendable {
     let key: Bytes
     let value: Bytes?
-    /// Of the key as it is known to stand; 0 where it does not exist.
+    /// The last known mod revision of the key, or 0 if it does not exist.
     let modRevision: Int64
   }
 
   var writesInFlight: Int { inFlight.count }
 
-  /// The store holds all that is wanted.
+  /// Whether the store has all desired values.
   var isSynced: Bool { due.isEmpty && inFlight.isEmpty }
 
-  /// The key is to hold `value`, or not to exist; to be written at `time` or sooner.
+  /// Sets a key's desired value, or nil to delete it, to be written no later than `time`.
   mutating func set(_ value: Bytes?, at key: Bytes, by time: Instant) {
     desired[key] = value.map(DesiredValue.text)
     schedule(key, by: time)
   }
 
-  /// The key is to hold this report as JSON; to be written at `time` or sooner.
+  /// Sets a pod report as a key's desired value, to be written no later than `time`.
   mutating func set(_ report: PodReport, at key: Bytes, by time: Instant) {
     desired[key] = .pod(report)
     schedule(key, by: time)
   }
 
-  /// What the store was seen to hold; keys that nobody wants are to go.
+  /// Replaces the known stored values with the result of a list. Keys without a desired value will
+  /// be deleted.
   mutating func resync(_ values: [KeyValue], now: Instant) {
     var seen: [Bytes: StoredValue] = [:]
     for entry in values {
       seen[entry.key] = StoredValue(value: entry.value, modRevision: entry.modRevision)
     }
-    // What is being written may be older in the list than it will be in the answer.
+    // For a write in flight, the list may be older than the write's response will be.
     for key in inFlight { seen[key] = stored[key] }
     stored = seen
     for key in Set(seen.keys).union(desired.keys).union(due.keys) { schedule(key, by: now) }
   }
 
-  /// When the next write is due; nil where nothing is left to write.
+  /// When the next write is due, or nil if there is nothing to write.
   var nextDue: Instant? {
     due.min { $0.value < $1.value }?.value
   }
 
-  /// The next write that is due, in the order of keys. It is under way until it is answered.
+  /// Returns the next due write in key order, and marks it as in flight.
   mutating func next(now: Instant) -> Write? {
     guard let key = due.filter({ $0.value <= now }).keys.min() else { return nil }
     due[key] = nil
@@ -94,7 +95,7 @@ struct ReportQueue: Sendable {
     schedule(write.key, by: now)
   }
 
-  /// The key was not as the write took it to be.
+  /// Handles a write that failed because the key had another mod revision.
   mutating func writeConflicted(_ write: Write, current: KeyValue?, now: Instant) {
     inFlight.remove(write.key)
     uncertain.remove(write.key)
@@ -102,14 +103,15 @@ struct ReportQueue: Sendable {
     schedule(write.key, by: now)
   }
 
-  /// The write is not known to have been done; to be tried again at `time`.
+  /// Handles a write that may not have been applied, and retries it at `time`.
   mutating func writeFailed(_ write: Write, retryAt time: Instant) {
     inFlight.remove(write.key)
     uncertain.insert(write.key)
     due[write.key] = time
   }
 
-  /// The answers to what is under way will not come; `found` tells what stands.
+  /// Abandons the writes in flight, whose responses will not arrive. The next list shows their
+  /// outcome.
   mutating func abandonWrites(now: Instant) {
     for key in inFlight { due[key] = now }
     uncertain.formUnion(inFlight)
@@ -125,13 +127,14 @@ struct ReportQueue: Sendable {
     }
   }
 
-  /// The key holds what is wanted. Only where it holds anything is a report written out for that.
+  /// Whether the key has its desired value. A report is encoded for the comparison only if the key
+  /// exists.
   private mutating func isUpToDate(_ key: Bytes) -> Bool {
     guard let value = stored[key]?.value else { return desired[key] == nil }
     return text(key) == value
   }
 
-  /// The text that the key is to hold. A report is written out once, and kept as its text.
+  /// Returns the key's desired value. A report is encoded once, and the result is cached.
   private mutating func text(_ key: Bytes) -> Bytes? {
     let text = desired[key]?.text
     desired[key] = text.map(DesiredValue.text)

@@ -17,11 +17,11 @@ struct ServiceWatch: Sendable {
   }
 
   var informer: Informer
-  /// The read that the informer has requested.
+  /// The informer's list request in progress.
   var pendingList: StoreCallID?
-  /// By uid.
+  /// The waiting pods, by UID.
   var waiting: [String: WaitingPod] = [:]
-  /// The uids of the pods that keep the watch open for their successors.
+  /// The UIDs of the pods that keep the watch open for their successors.
   var users: Set<String> = []
   private var entries: [String: JSONValue] = [:]
 

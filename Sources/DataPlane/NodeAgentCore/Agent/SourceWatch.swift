@@ -4,21 +4,21 @@ import Informers
 import JSON
 import Objects
 
-/// The entries of the ConfigMaps and Secrets of one pod; an object that does not exist is left out.
+/// The data of one pod's ConfigMaps and Secrets. Objects that do not exist are omitted.
 struct SourceContents: Equatable, Sendable {
   var files: [ObjectKey: [String: Bytes]] = [:]
-  /// The same without a ConfigMap's `binaryData`.
+  /// The same data without a ConfigMap's `binaryData`.
   var variables: [ObjectKey: [String: Bytes]] = [:]
 }
 
-/// The node's copy of one ConfigMap or Secret, shared by all pods that read it. Each has a watch of
-/// its own, because a node may read no more than the very keys that it was granted.
+/// The node's copy of one ConfigMap or Secret, shared by all pods that read it. Each object has its
+/// own watch, because a node may read only the exact keys that it was granted.
 struct SourceWatch: Sendable {
   var informer: Informer
-  /// The read that the informer has asked for.
+  /// The informer's list request in progress.
   var pendingList: StoreCallID?
-  /// The pods that read it, each with the revision that the copy must have reached for that pod: a
-  /// pod never begins with contents that are older than itself.
+  /// The pods that read the object, each with the revision that the copy must reach first, so that
+  /// a pod never starts with data that is older than the pod.
   var readers: [String: Int64] = [:]
   private(set) var files: [String: Bytes]?
   private(set) var variables: [String: Bytes]?
@@ -33,7 +33,7 @@ struct SourceWatch: Sendable {
     informer.isListed && informer.revision >= readers[uid] ?? 0
   }
 
-  /// Takes the object's text, or nil if it is gone.
+  /// Updates the copy from the object's JSON, which is nil if the object was deleted.
   mutating func update(_ text: Bytes?) {
     guard let text else { return (files, variables) = (nil, nil) }
     do throws(JSONError) {
@@ -42,7 +42,7 @@ struct SourceWatch: Sendable {
       variables = Self.entries(object.data, areEncoded: isSecret)
       files = variables?.merging(Self.entries(object.binaryData, areEncoded: true)) { $1 }
     } catch {
-      // Only a write past the API can leave such a text; it holds no entries.
+      // Only a write that bypasses the API can store invalid JSON. It counts as empty.
       (files, variables) = ([:], [:])
     }
   }

@@ -1,13 +1,13 @@
 import Base
 
-/// Lets new pods begin a few at a time, in the order of their arrival.
+/// Limits how many new pods start concurrently, in order of arrival.
 ///
-/// A start keeps a processor busy. Pods that shared the processors would all be ready when the last
-/// one is; taken in turns, half of them are ready in half of that time.
+/// A start is CPU-bound. If all pods shared the CPUs, all would become ready as late as the last
+/// one. With a queue, half of them are ready in half that time.
 struct StartQueue: Sendable {
   private let slotsMax: Int
   private var waiting: [String] = []
-  /// The time at which each turn ends at the latest.
+  /// The deadline of each pod that holds a slot.
   private var slots: [String: Instant] = [:]
 
   /// A start that takes longer is waiting for something, such as a CNI plugin.
@@ -17,7 +17,7 @@ struct StartQueue: Sendable {
     self.slotsMax = slotsMax
   }
 
-  /// The time at which `advance` lets another pod begin, unless a turn ends before.
+  /// When `advance` lets another pod start, unless a slot is freed earlier.
   var nextDue: Instant? { waiting.isEmpty ? nil : slots.values.min() }
 
   func isWaiting(_ uid: String) -> Bool { waiting.contains(uid) }
@@ -31,12 +31,12 @@ struct StartQueue: Sendable {
     }
   }
 
-  /// Ends a pod's turn, or its wait.
+  /// Frees a pod's slot, or removes the pod from the queue.
   mutating func remove(_ uid: String) {
     if slots.removeValue(forKey: uid) == nil { waiting.removeAll { $0 == uid } }
   }
 
-  /// Ends the turns that are overdue, and answers the next pod if its turn has come.
+  /// Frees the expired slots, and returns the next pod if it gets a slot.
   mutating func advance(now: Instant) -> String? {
     guard let next = waiting.first else { return nil }
     slots = slots.filter { $0.value > now }

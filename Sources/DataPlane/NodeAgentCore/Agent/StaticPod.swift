@@ -2,14 +2,14 @@ public import Base
 import JSON
 import Objects
 
-/// A pod that a node runs because a file on its host says so, with or without a control plane.
+/// A pod that a node runs from a manifest file on its host, with or without a control plane.
 public struct StaticPod: Hashable, Sendable {
-  /// It follows from the manifest, so a changed manifest is another pod.
+  /// Derived from the manifest, so a changed manifest defines a new pod.
   public let uid: String
-  /// The pod in the form of a desired key's value.
+  /// The pod in the format of a desired pod in the store.
   let value: Bytes
 
-  /// Says why a file is no static pod.
+  /// The reason why a file is not a valid static pod manifest.
   public struct ManifestError: Error, Hashable, Sendable {
     public let message: String
   }
@@ -17,7 +17,7 @@ public struct StaticPod: Hashable, Sendable {
   private static let prefix = "static-"
   private static let volumeKinds: Set = ["name", "hostPath", "emptyDir", "downwardAPI", "image"]
 
-  /// Reads a manifest in YAML or JSON. `digest` gives 16 hexadecimal digits of a hash.
+  /// Parses a manifest in YAML or JSON. `digest` returns 16 hexadecimal digits of a hash.
   public init(manifest: Bytes, node: String, digest: (Bytes) -> String) throws(ManifestError) {
     let document = try Self.pod(in: manifest)
     let pod = CoreV1.Pod(value: document)
@@ -42,10 +42,10 @@ public struct StaticPod: Hashable, Sendable {
     (self.uid, value) = (uid, desired.json.bytes)
   }
 
-  /// Tells a static pod's uid from those that the control plane gives.
+  /// Whether a UID belongs to a static pod, as opposed to one from the control plane.
   static func isStatic(_ uid: String) -> Bool { uid.hasPrefix(prefix) }
 
-  /// Returns whether two uids are versions of one pod.
+  /// Whether two UIDs belong to versions of the same pod.
   public static func haveSameName(_ first: String, _ second: String) -> Bool {
     first.split(byte: "-").prefix(2) == second.split(byte: "-").prefix(2)
   }

@@ -1,6 +1,7 @@
 import Base
 
-/// Keeps a supervisor that cannot work (a full disk, a broken record) from being started in a loop.
+/// The restart backoff for a pod's supervisor. It prevents a crash loop, for example on a full disk
+/// or with a corrupt state file.
 struct SupervisorBackoff: Equatable, Sendable {
   private var failures = 0
   private var wasKilled = false
@@ -10,7 +11,7 @@ struct SupervisorBackoff: Equatable, Sendable {
   private static let firstDelay = Duration.seconds(1)
   private static let longestDelay = Duration.seconds(60)
 
-  /// After a run of this length, earlier failures are forgotten.
+  /// A run of this length resets the backoff.
   private static let longRun = Duration.seconds(10)
 
   /// The time at which the running supervisor is known to have started successfully.
@@ -28,7 +29,8 @@ struct SupervisorBackoff: Equatable, Sendable {
     case .normal: break
     case .failed: postpone(now: now)
     case .killed:
-      // Its containers run on, and their output waits for a reader: the first kill costs no time.
+      // Restart immediately after the first kill, because the running containers' output needs a
+      // reader.
       if wasKilled { postpone(now: now) }
       wasKilled = true
     }
@@ -41,11 +43,11 @@ struct SupervisorBackoff: Equatable, Sendable {
   }
 }
 
-/// How a pod's supervisor ended.
+/// How a pod's supervisor exited.
 public enum SupervisorExit: Hashable, Sendable, CustomStringConvertible {
-  /// It had nothing more to do, or another one holds the lock.
+  /// It had no more work, or another supervisor holds the lock.
   case normal
-  /// It could not be started, or not do its work: why, in one line.
+  /// It could not start or failed. The value is a one-line reason.
   case failed(String)
   case killed
 

@@ -5,7 +5,7 @@ import Objects
 /// The changes to a container that give it its devices. The JSON form is `containerEdits` of the
 /// Container Device Interface (CDI) specification.
 public struct ContainerEdits: Hashable, Sendable {
-  /// Each variable is written `NAME=value`.
+  /// The environment variables, each as `NAME=value`.
   private(set) var environment: [String] = []
   public private(set) var deviceNodes: [DeviceNode] = []
   private(set) var groups: [UInt32] = []

@@ -6,7 +6,7 @@ import JSON
 public struct DeviceRequest: Hashable, Sendable {
   public let container: String
   public let counts: [String: Int]
-  /// The init containers that end before this container starts. It can reuse their devices.
+  /// The init containers that exit before this container starts. It can reuse their devices.
   let predecessors: Set<String>
   public var claims: Result<[ClaimUse], HostFailure> = .success([])
 }
@@ -25,7 +25,8 @@ public struct DeviceAllocation: Hashable, Sendable {
 
   private static let format = "keelson.device-allocations/1"
 
-  /// Returns the edits that the plugin has asked for. `specs` is read only if it names CDI devices.
+  /// Returns the edits that the plugin has requested. `specs` is called only if they include CDI
+  /// devices.
   public func edits(
     onHost: (String) -> String, specs: () throws(HostFailure) -> CDISpecs
   ) throws(HostFailure) -> ContainerEdits {

@@ -1,4 +1,4 @@
-/// The healthy devices of one resource from which a container gets its own.
+/// The healthy devices of one resource from which a container's devices are chosen.
 public struct DeviceChoice: Equatable, Sendable {
   let container: String
   let resource: String

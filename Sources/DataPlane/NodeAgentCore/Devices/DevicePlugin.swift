@@ -39,7 +39,7 @@ public struct DevicePlugin: Sendable {
     }
   }
 
-  /// Returns the call that asks which devices the plugin prefers; nil if it has no preference.
+  /// Returns the call that queries the plugin's preferred devices, or nil if it has no preference.
   public func preferenceCall(for choice: DeviceChoice) -> PluginCall? {
     guard hasPreference, choice.required.count < choice.count else { return nil }
     let request = PluginMessage([

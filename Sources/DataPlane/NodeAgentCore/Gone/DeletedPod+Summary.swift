@@ -4,8 +4,8 @@ import Objects
 public import PodHistory
 
 extension DeletedPod {
-  /// Sums up the files of a pod that has left its node. `log` returns the last lines of one attempt
-  /// of a container. The result is nil if the desired pod cannot be read.
+  /// Summarizes the files of a pod that was removed from its node. `log` returns the last lines of
+  /// a container attempt. Returns nil if the pod's spec cannot be read.
   public init?(
     _ stored: StoredPod, history: PodHistory, deletedAt: WallTime, log: (String, Int) -> Bytes
   ) {
@@ -57,7 +57,7 @@ extension PodHistory {
         message: EventSeries.truncated(event.message), lastSeen: time))
   }
 
-  /// Raises the peaks by the attempts that have ended, which no sample may have met.
+  /// Updates the peak usage from exited attempts, which sampling may have missed.
   public mutating func add(_ observedState: ObservedPodState) {
     for container in observedState.containers {
       for exit in container.exits {
@@ -69,7 +69,7 @@ extension PodHistory {
 }
 
 extension ObservedContainerState {
-  /// The older end comes first.
+  /// The known exits, oldest first.
   fileprivate var exits: [ContainerExit] {
     let earlier = previous.map { [$0] } ?? []
     guard case .exited(let last) = state else { return earlier }

@@ -2,17 +2,18 @@ import Base
 import JSON
 import Objects
 
-/// Says when and how the hollow containers of a pod end, as the pod's annotations ask.
+/// When and how the simulated containers of a pod exit, as specified by the pod's annotations.
 struct HollowExitPlan: Equatable, Sendable {
-  /// The pod's main containers. Sidecars run on, and init containers succeed at once.
+  /// The pod's regular containers. Sidecars keep running, and init containers succeed immediately.
   let containers: [String]
-  /// Counts from each start of a container.
+  /// The run time, from each start of a container.
   let runTime: Duration
   let exit: ProcessExitStatus
 
   private static let runTimes = Duration.zero ... .seconds(365 * 86_400)
 
-  /// Returns nil if the pod names no valid run time: its containers run until they are stopped.
+  /// Returns nil if the pod specifies no valid run time. Its containers then run until they are
+  /// stopped.
   init?(pod value: Bytes) {
     // The agent rejects a pod that is invalid JSON, and reports why.
     guard let pod = try? CoreV1.Pod(value: JSONValue(parsing: value)) else { return nil }

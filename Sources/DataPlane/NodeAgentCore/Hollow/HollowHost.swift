@@ -2,19 +2,19 @@ public import Base
 import ImageStoreCore
 import Objects
 
-/// Carries out `PrerequisiteCommand`s in memory: the twin of a host with its registry and its API
-/// server. Everything follows from the seed and the commands.
+/// Executes `PrerequisiteCommand`s in memory, simulating a host, its registry and its API server.
+/// It is deterministic for a given seed.
 public struct HollowHost: Sendable {
   public struct Settings: Equatable, Sendable {
-    /// The longest that an answer takes; each draws up to it. With 0 it comes at once.
+    /// The maximum random delay of a response. With 0, responses are immediate.
     public var delayMillisecondsMax = 0
-    /// How many of the commands fail. One that makes something may have made it all the same.
+    /// The fraction of commands that fail. A failed command may still have taken effect.
     public var failures = Ratio.never
 
     public init() {}
   }
 
-  /// The parts of one pod that stand.
+  /// The simulated host resources of one pod.
   public struct PodHostResources: Equatable, Sendable {
     public var sandbox: Sandbox?
     public var address: String?
@@ -22,9 +22,9 @@ public struct HollowHost: Sendable {
   }
 
   public var settings: Settings
-  /// By the pods' uids; a pod of which nothing stands is left out.
+  /// The resources by pod UID. Pods without any are omitted.
   public private(set) var podResources: [String: PodHostResources] = [:]
-  /// The sizes of the local volumes in bytes, by their names. They outlast a reboot.
+  /// The sizes of the local volumes in bytes, by name. They survive a reboot.
   public private(set) var volumes: [String: Int64] = [:]
   private var random: PRNG
   private var responses: [(due: Instant, event: AgentCore.Event)] = []
@@ -34,7 +34,7 @@ public struct HollowHost: Sendable {
     random = PRNG(seed: seed)
   }
 
-  /// When the next answer comes; nil where none is awaited.
+  /// When the next response is due, or nil if none is pending.
   var nextDue: Instant? { responses.lazy.map(\.due).min() }
 
   mutating func perform(_ command: PrerequisiteCommand, for uid: String, at moment: Moment) {
@@ -98,7 +98,7 @@ public struct HollowHost: Sendable {
       resources.sandbox = sandbox
       return .sandbox(sandbox)
     case .attachNetwork:
-      // Nobody reaches these pods, so two may draw the same address.
+      // These pods receive no traffic, so duplicate addresses are harmless.
       let address = resources.address ?? "10.244.\(random.below(256)).\(1 + random.below(254))"
       resources.address = address
       return .addresses([address])
@@ -111,15 +111,15 @@ public struct HollowHost: Sendable {
     return .done
   }
 
-  /// The answers that are due by now.
+  /// Removes and returns the responses that are due.
   mutating func responses(by now: Instant) -> [AgentCore.Event] {
     defer { responses.removeAll { $0.due <= now } }
     return responses.filter { $0.due <= now }.map(\.event)
   }
 
-  /// The agent is gone, and hears none of the answers under way.
+  /// Drops the pending responses, because the agent has exited.
   mutating func dropResponses() { responses = [] }
 
-  /// Namespaces, links and mounts do not outlive their kernel.
+  /// Namespaces, links and mounts do not survive a reboot.
   mutating func reboot() { podResources = [:] }
 }

@@ -3,10 +3,10 @@ import JSON
 public import Objects
 
 extension HollowNode {
-  /// Says what each running container of a pod uses: `cpu=250m,memory=64Mi`.
+  /// The annotation that sets the usage of each running container of a pod: `cpu=250m,memory=64Mi`.
   public static let usageAnnotation = "keelson.dev/hollow-usage"
 
-  /// The node uses exactly as much as its pods' annotations say at this moment.
+  /// Returns the node's usage, which is the sum of what its pods' annotations currently specify.
   public func usage(at now: WallTime) -> NodeUsage {
     let window = UsageWindow(end: now, length: .zero)
     let pods = podUIDs.compactMap { uid -> PodUsage? in
@@ -26,7 +26,7 @@ extension HollowNode {
 }
 
 extension Usage {
-  /// An amount that is left out or cannot be read counts as zero.
+  /// A missing or invalid amount counts as zero.
   init(annotation: String) {
     var amounts: [Substring: Quantity] = [:]
     for part in annotation.filter({ $0 != " " }).split(byte: ",") {

@@ -2,9 +2,9 @@ public import Base
 public import EtcdAPI
 import JSON
 
-/// A node whose containers are hollow: the real `AgentCore`, and in place of files and processes a
-/// disk and a runtime in memory. `keelson agent --hollow` runs many on real connections, the
-/// simulator on simulated ones.
+/// A simulated node, as in Kubemark: the real `AgentCore` with an in-memory disk and runtime.
+/// `keelson agent --hollow` runs many of them over real connections, and the simulator over
+/// simulated ones.
 ///
 ///     store --> AgentCore --> commands --> disk, host, runtime --> events --> AgentCore
 public struct HollowNode: Core, Sendable {
@@ -13,7 +13,7 @@ public struct HollowNode: Core, Sendable {
     public var runtime = HollowRuntime.Settings()
     public var host = HollowHost.Settings()
     public var address = "127.0.0.1"
-    /// Nil for a node that serves no usage.
+    /// Nil for a node that does not serve usage metrics.
     public var port: Int?
     public var processors = 8
     public var memoryKibibytes: Int64 = 32 << 20
@@ -28,24 +28,24 @@ public struct HollowNode: Core, Sendable {
   }
 
   public enum Event: CoreEvent, Sendable {
-    /// First, and again after `killAgent`, `reboot` or `stop`.
+    /// The first event, and sent again after `killAgent`, `reboot` or `stop`.
     case start
     case store(StoreEvent)
-    /// The host has these stocks left, and its pods, by uid, use so much of whatever is short.
+    /// The host's available resources, and each pod's usage of the resource under pressure, by UID.
     case resourcesMeasured(
       [PressureSignal: AvailableResource], podUsage: [String: PodResourceUsage])
-    /// A shutdown is announced, or with nil called off.
+    /// A shutdown request, or nil to cancel it.
     case shutdown(NodeShutdown?)
-    /// The host's manifests name these pods now.
+    /// The pods that the host's manifests currently define.
     case staticPods([StaticPod])
     case tick
-    /// The agent ends in order; the pods go on.
+    /// Stops the agent gracefully. The pods keep running.
     case stop
   }
 
   public enum Effect: Hashable, Sendable {
     case store(StoreEffect)
-    /// A `tick` is wanted, at this time at the latest.
+    /// Deliver a `tick` no later than this time.
     case wake(at: Instant)
     case log(LogMessage)
     case recordEvent(PodEventRecord)
@@ -56,16 +56,16 @@ public struct HollowNode: Core, Sendable {
   private var agent: AgentCore?
   public private(set) var runtime: HollowRuntime
   public var host: HollowHost
-  /// Counts the agent's effects on the store, the disk and the host, through all its lives.
+  /// The number of the agent's effects on the store, the disk and the host, across all restarts.
   public private(set) var effectCount = 0
-  /// The agent is killed right behind the effect of this number.
+  /// The agent is killed immediately after the effect with this number.
   public var crashAfterEffect: Int?
-  /// What survives the agent and the node's power: as files would.
+  /// The simulated disk, which survives agent restarts and power failures.
   private var disk: [String: StoredPod] = [:]
   private var lease: Int64?
   public private(set) var hasSession = false
   private var shutdown: NodeShutdown?
-  /// The progress of the shutdown that stands, as the agent last told it.
+  /// The progress of the active shutdown, as last reported by the agent.
   public private(set) var shutdownProgress: NodeShutdown.Progress?
   private var available: [PressureSignal: AvailableResource] = [:]
   private var podUsage: [String: PodResourceUsage] = [:]
@@ -78,15 +78,15 @@ public struct HollowNode: Core, Sendable {
     host = HollowHost(settings: configuration.host, seed: ~configuration.seed)
   }
 
-  /// Uids of the pods that the node keeps, in order.
+  /// The sorted UIDs of the pods on the node's disk.
   public var podUIDs: [String] { disk.keys.sorted() }
 
-  /// What was last ordered for a pod; nil where nothing was.
+  /// Returns a pod's last saved desired state, if any.
   public func desiredState(_ uid: String) -> DesiredPodState? { disk[uid]?.desiredState }
 
   public var isAgentRunning: Bool { agent != nil }
 
-  /// The desired pod as the node keeps it; nil where it keeps none.
+  /// Returns a pod's saved spec, if any.
   public func spec(_ uid: String) -> StoredPodSpec? { disk[uid]?.spec }
 
   public mutating func step(
@@ -130,10 +130,10 @@ public struct HollowNode: Core, Sendable {
     }
   }
 
-  // MARK: - Misfortunes
+  // MARK: - Fault injection
 
-  /// The agent is killed: what it was told and had not kept is lost; the pods go on. Answers to its
-  /// calls must not be given to its successor.
+  /// Kills the agent. Its unsaved state is lost, and the pods keep running. Responses to its calls
+  /// must not be delivered to the next agent.
   public mutating func killAgent() {
     agent = nil
     agentWake = nil
@@ -141,7 +141,7 @@ public struct HollowNode: Core, Sendable {
     host.dropResponses()
   }
 
-  /// The node loses its power: the agent and everything that ran are gone.
+  /// Simulates a power failure, which stops the agent and all containers.
   public mutating func reboot() {
     killAgent()
     runtime.reboot()
@@ -149,7 +149,7 @@ public struct HollowNode: Core, Sendable {
     (shutdown, shutdownProgress) = (nil, nil)
   }
 
-  /// A pod's supervisor is killed.
+  /// Kills a pod's supervisor.
   public mutating func killSupervisor(
     of uid: String, at moment: Moment, into effects: inout [Effect]
   ) {
@@ -172,7 +172,7 @@ public struct HollowNode: Core, Sendable {
     return pod
   }
 
-  /// Hands events to the agent and carries out what follows, until nothing does.
+  /// Delivers events to the agent and executes its effects, until no more events result.
   private mutating func deliver(
     _ events: [AgentCore.Event], _ moment: Moment, _ effects: inout [Effect]
   ) {
@@ -233,7 +233,7 @@ public struct HollowNode: Core, Sendable {
       disk[uid] = nil
       runtime.removePod(uid)
     }
-    // What starts or ends at once does so now.
+    // Run the starts and exits that have no delay.
     runtime.advance(to: moment, into: &changes)
     return (response.map { [.runtime($0)] } ?? []) + changes.map(event(of:))
   }
@@ -272,7 +272,7 @@ public struct HollowNode: Core, Sendable {
 }
 
 extension AgentCore.Effect {
-  /// Whether a kill behind it leaves another world than a kill before it.
+  /// Whether a crash after this effect leaves a different state than a crash before it.
   fileprivate var isExternallyVisible: Bool {
     switch self {
     case .runtime(.call(let call)): call.purpose == .postStart || call.purpose == .preStop

@@ -1,18 +1,18 @@
 import Base
 
-/// All that a hollow runtime has of one pod: its supervisor, its files and its processes.
+/// A hollow runtime's state for one pod: its supervisor, its files and its processes.
 struct HollowPod: Sendable {
   var supervision: PodSupervision?
-  /// The record as it was saved last.
+  /// The last saved observed state.
   var observedState: ObservedPodState?
-  /// The containers that the others wait for.
+  /// The init containers that must complete before the others start.
   var runToCompletionContainers: Set<String> = []
   var exitPlan: HollowExitPlan?
-  /// Each container's process, from its spawn to its sweep.
+  /// Each container's process, from its spawn until its cleanup.
   var processes: [String: Process] = [:]
-  /// Each container's last end that somebody saw.
+  /// Each container's last observed exit.
   var exitRecords: [String: ExitRecord] = [:]
-  /// Each container's attempts in the order in which their programs began.
+  /// Each container's attempts, in the order in which their programs started.
   var startedAttempts: [String: [Int]] = [:]
 
   struct Process: Sendable {
@@ -20,9 +20,9 @@ struct HollowPod: Sendable {
     let attempt: Int
     let isContainer: Bool
     var stage = Stage.spawning
-    /// The time at which its program began; nil until then.
+    /// When its program started; nil until then.
     var startedAt: Instant?
-    /// The supervisor that made it was lost.
+    /// Whether the supervisor that created the process was lost.
     var isOrphan = false
   }
 
@@ -30,7 +30,8 @@ struct HollowPod: Sendable {
     case spawning, paused, running, dead
   }
 
-  /// A spawn ends with its supervisor, and so does a held process of the host.
+  /// Simulates the loss of the supervisor, which also kills spawning processes and paused host
+  /// processes.
   mutating func loseSupervisor() {
     supervision = nil
     for (name, process) in processes {
@@ -45,7 +46,7 @@ struct HollowPod: Sendable {
     for name in processes.keys { processes[name]?.stage = .dead }
   }
 
-  /// The containers as a new supervisor finds them.
+  /// The state of the containers as a new supervisor recovers them.
   var recoveredContainers: [String: PodSupervision.RecoveredContainer] {
     var found = processes.mapValues { _ in PodSupervision.RecoveredContainer.needsCleanup }
     for container in observedState?.containers ?? [] {

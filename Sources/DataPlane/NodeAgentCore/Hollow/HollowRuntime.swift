@@ -1,32 +1,32 @@
 public import Base
 
-/// Runs pods in memory: containers "run" at once or after small seeded delays, end on order, and
-/// may end by themselves, as init containers always do. The twin of processes under supervisors;
-/// each pod is driven by the same `PodSupervision`. Everything follows from the seed and the
-/// events.
+/// Simulates the pod runtime in memory. Containers start after small random delays, stop on
+/// request, and may exit by themselves, as init containers always do. Each pod is driven by the
+/// real `PodSupervision`. It is deterministic for a given seed.
 public struct HollowRuntime: Sendable {
   public struct Settings: Equatable, Sendable {
-    /// The longest a container takes to start; each start draws up to it. 0: at once.
+    /// The maximum random start time of a container. With 0, it starts immediately.
     public var startMillisecondsMax = 20
-    /// The longest a container takes to end after SIGTERM, should its grace allow it. 0: at once.
+    /// The maximum time that a container takes to exit after SIGTERM, within its grace period. With
+    /// 0, it exits immediately.
     public var stopMillisecondsMax = 20
-    /// How many of the containers end by themselves, beside those that have work to do.
+    /// The fraction of containers that exit by themselves, in addition to init containers.
     public var exits = Ratio.never
-    /// How many of those that end by themselves fail.
+    /// The fraction of those exits that are failures.
     public var failures = Ratio(1, in: 2)
-    /// The longest that one which ends by itself runs.
+    /// The maximum run time of a container that exits by itself.
     public var runMillisecondsMax = 60_000
-    /// After how many of its effects a supervisor is killed.
+    /// The probability that a supervisor is killed after one of its effects.
     public var supervisorLosses = Ratio.never
-    /// The supervisor that takes the effect of this number is killed right behind it.
+    /// The supervisor that performs the effect with this number is killed immediately afterwards.
     public var crashAfterEffect: Int?
-    /// How many ends nobody sees, of the containers whose supervisor was killed.
+    /// The fraction of exits that go unobserved, among containers whose supervisor was killed.
     public var unobservedExits = Ratio.never
 
     public init() {}
   }
 
-  /// A container that runs here.
+  /// A running simulated container.
   public struct RunningContainer: Hashable, Sendable {
     public let uid: String
     public let container: String
@@ -41,21 +41,21 @@ public struct HollowRuntime: Sendable {
   private var lastPID: Int32 = 1
   private var schedule = Heap<ScheduledEvent>()
   private var lastNumber: UInt64 = 0
-  /// Counts the effects of all supervisors.
+  /// The number of effects of all supervisors.
   public private(set) var effectCount = 0
-  /// Every start of an attempt that had begun before. It stays empty unless we made a mistake.
+  /// The attempts that were started more than once. Any entry indicates a bug.
   public private(set) var duplicateStarts: [RunningContainer] = []
 
-  /// What has changed for the agent to see.
+  /// A change that the agent must be notified of.
   public enum Change: Hashable, Sendable {
-    /// The record was written, or the supervisor came or went.
+    /// The observed state was saved, or the supervisor started or exited.
     case observed(uid: String)
     case supervisorExited(uid: String, SupervisorExit)
   }
 
   private struct ScheduledEvent: Comparable, Sendable {
     let due: Instant
-    /// Among equals the first that was asked for.
+    /// The sequence number, which orders events that are due at the same time.
     let number: UInt64
     let uid: String
     let kind: SimulatedEvent
@@ -83,7 +83,7 @@ public struct HollowRuntime: Sendable {
     boot = Hex.digits(random.next())
   }
 
-  /// Every container that runs, in the order of their starts.
+  /// All running containers, in start order.
   public var running: [RunningContainer] {
     pods.flatMap { uid, pod in
       pod.processes.filter { $1.stage == .running }.map {
@@ -95,38 +95,38 @@ public struct HollowRuntime: Sendable {
   public func observedState(of uid: String) -> ObservedPodState? { pods[uid]?.observedState }
   public func isSupervised(_ uid: String) -> Bool { pods[uid]?.supervision != nil }
 
-  /// The attempts of a container whose programs began, in order, since its pod was last forgotten.
+  /// Returns the started attempts of a container in order, since its pod was last removed.
   public func startedAttempts(of container: String, in uid: String) -> [Int] {
     pods[uid]?.startedAttempts[container] ?? []
   }
 
-  /// The containers of a pod that were spawned and have not been swept, whether or not they run.
+  /// Returns the containers of a pod that were spawned and not cleaned up, whether or not they run.
   public func containersNeedingCleanup(in uid: String) -> [String] {
     pods[uid]?.processes.keys.sorted() ?? []
   }
 
-  /// When something happens here by itself; nil for never.
+  /// When the next scheduled event is due, or nil if there is none.
   public var nextDue: Instant? { schedule.first?.due }
 
   // MARK: - Commands
 
-  /// These containers of a pod do their work and end; it takes them as long as a start.
+  /// Marks containers as run-to-completion. They exit after about as long as a start takes.
   public mutating func setRunToCompletion(of containers: Set<String>, in uid: String) {
     pods[uid, default: HollowPod()].runToCompletionContainers = containers
   }
 
-  /// Replaces the pod's ending, also for the containers that run already.
+  /// Replaces the pod's exit plan, also for containers that are already running.
   mutating func setExitPlan(_ exitPlan: HollowExitPlan?, in uid: String) {
     guard exitPlan != pods[uid]?.exitPlan else { return }
     pods[uid, default: HollowPod()].exitPlan = exitPlan
     for name in exitPlan?.containers ?? [] { schedulePlannedExit(of: name, in: uid) }
   }
 
-  /// A supervisor begins and reads the orders that are kept.
+  /// Starts a supervisor, which reads the saved desired state.
   public mutating func start(
     _ uid: String, desiredState: DesiredPodState?, at moment: Moment, into changes: inout [Change]
   ) {
-    // The lock is held: the second one ends at once.
+    // The lock is held, so the second supervisor exits immediately.
     guard !isSupervised(uid) else {
       changes.append(.supervisorExited(uid: uid, .normal))
       return
@@ -139,14 +139,14 @@ public struct HollowRuntime: Sendable {
     if let desiredState { update(uid, desiredState, at: moment, into: &changes) }
   }
 
-  /// The orders were written: a supervisor that runs sees them.
+  /// Delivers a newly saved desired state to the supervisor, if one is running.
   public mutating func update(
     _ uid: String, _ desiredState: DesiredPodState, at moment: Moment, into changes: inout [Change]
   ) {
     step(uid, .desiredStateChanged(desiredState), at: moment, into: &changes)
   }
 
-  /// Everything that is due by now happens, in order.
+  /// Fires all events that are due, in order.
   public mutating func advance(to moment: Moment, into changes: inout [Change]) {
     while let first = schedule.first, first.due <= moment.instant {
       _ = schedule.popFirst()
@@ -154,14 +154,14 @@ public struct HollowRuntime: Sendable {
     }
   }
 
-  /// Removes the pod's files. Its processes stay, so that a simulation sees those that leak.
+  /// Removes the pod's files. Its processes stay, so that a simulation can detect leaks.
   public mutating func removePod(_ uid: String) {
     guard let pod = pods.removeValue(forKey: uid), !pod.processes.isEmpty || pod.supervision != nil
     else { return }
     pods[uid] = HollowPod(supervision: pod.supervision, processes: pod.processes)
   }
 
-  /// Whatever is asked of a container that runs is well.
+  /// Returns the result of a call. All probes and hooks succeed.
   public func result(_ call: ContainerCall) -> ContainerCallResult {
     guard case .inspect = call.action else { return .succeeded }
     switch process(call.process, of: call.spec.name, in: call.uid)?.stage {
@@ -177,28 +177,28 @@ public struct HollowRuntime: Sendable {
     pods[uid]?.processes[container].flatMap { $0.identity == identity ? $0 : nil }
   }
 
-  // MARK: - Misfortunes
+  // MARK: - Fault injection
 
-  /// The pod's supervisor is killed; its containers run on, and the next one adopts them.
+  /// Kills the pod's supervisor. Its containers keep running, and the next supervisor adopts them.
   public mutating func killSupervisor(_ uid: String, into changes: inout [Change]) {
     guard isSupervised(uid) else { return }
     pods[uid]?.loseSupervisor()
     changes += [.observed(uid: uid), .supervisorExited(uid: uid, .killed)]
   }
 
-  /// The node loses its power: nothing runs any more; what was recorded stays.
+  /// Simulates a power failure: all processes exit, and the saved state remains.
   public mutating func reboot() {
     for uid in pods.keys { pods[uid]?.reboot() }
     schedule = Heap()
     boot = Hex.digits(random.next())
   }
 
-  /// From now on no supervisor is lost by chance, so that a simulation can come to rest.
+  /// Disables random supervisor kills, so that a simulation can converge.
   public mutating func stopLosingSupervisors() {
     settings.supervisorLosses = .never
   }
 
-  /// A misfortune that is switched off draws no number, and so changes no other run.
+  /// A disabled fault consumes no random number, so it does not change other runs.
   private mutating func shouldInject(_ probability: Ratio) -> Bool {
     probability != .never && random.chance(probability)
   }
@@ -285,7 +285,7 @@ public struct HollowRuntime: Sendable {
       settings.startMillisecondsMax, at: moment, uid, .spawned(container: spec.name, identity))
   }
 
-  /// The container begins; some are made to end by themselves.
+  /// Starts the container's program, and schedules an exit for some containers.
   private mutating func unpause(_ name: String, of uid: String, at moment: Moment) {
     guard let process = pods[uid]?.processes[name], process.stage == .paused else { return }
     pods[uid]?.processes[name]?.stage = .running

@@ -1,24 +1,25 @@
 import Base
 
-/// Whether and when an attempt is followed by another. Plan and status both ask here.
+/// The restart decisions for a container attempt, shared by the planner and the status.
 extension DesiredContainerState {
-  /// An attempt that was told to end has not done its work, even if its code is 0.
+  /// Whether to restart after this exit. A stopped attempt has not completed, even if its exit code
+  /// is 0.
   func shouldRestart(after exit: ContainerExit, by rules: RestartRules) -> Bool {
     isStoppedWithoutFailure || isReset || rules.restarts(after: exit)
       || (stop != nil && rules.policy != .never)
   }
 
-  /// Whether the whole pod restarts and this container has not been started again yet. Like one of
-  /// an earlier sandbox, such a container waits for the init containers.
+  /// Whether the whole pod is restarting and this container has not started again yet. Like a
+  /// container of an earlier sandbox, it waits for the init containers.
   var isReset: Bool { spec.oci?.sandboxID == Self.resetSandbox }
 
   mutating func reset() { spec.oci?.sandboxID = Self.resetSandbox }
 
   private static let resetSandbox = "reset"
 
-  /// The restarts in a row that came before the one behind this exit.
+  /// Returns the number of consecutive restarts before the one that follows this exit.
   func consecutiveRestarts(before exit: ContainerExit, _ backoff: RestartBackoff) -> Int {
-    // The restart is ordered already, and counted.
+    // The restart is already in the desired state, and counted.
     if exit.attempt < attempt { return max(0, consecutiveRestarts - 1) }
     let resetsBackoff =
       isStoppedWithoutFailure || exit.reason == .nodeShutdown

@@ -1,15 +1,15 @@
-/// The terms on which a node ends a pod that is not at fault: under pressure, or at a shutdown.
+/// How a node terminates a pod because of resource pressure or a shutdown.
 public struct DisruptionSettings: Hashable, Sendable {
-  /// The pod gets its own grace period, but no more than this.
+  /// The upper limit for the pod's own grace period.
   public var graceSecondsMax: Int
-  /// The pod leaves its Services before its grace period begins.
+  /// Whether the pod is removed from its Services before its grace period starts.
   public var drains: Bool
 
-  /// The terms of a hard eviction.
+  /// The settings for a hard eviction.
   static let immediate = DisruptionSettings(graceSecondsMax: 1, drains: false)
-  /// The node waits no longer than this to hear that proxies have dropped the pod.
+  /// The maximum time that the node waits for proxies to drop the pod.
   static let drainSecondsMax = 5
-  /// The longest grace period that flags and files may name: a day.
+  /// The longest grace period that flags and files may specify: one day.
   public static let graceSecondsLimit = 86_400
 
   func isStricter(than other: DisruptionSettings?) -> Bool {

@@ -1,10 +1,10 @@
 import Base
 
-/// One plan in the making: the orders as they are to be, and what else is to be done.
+/// Builds one plan for a pod: its next desired state, and the other effects.
 ///
-/// Init containers come first, one after the other; a sidecar among them need only have started for
-/// the next one to begin. Sidecars end after all others, the last one first (Kubernetes' pod
-/// lifecycle; the kubelet's computeInitContainerActions and termination_order.go).
+/// Init containers run first, one at a time. A sidecar among them only needs to have started for
+/// the next one to start. Sidecars stop after all other containers, in reverse order (Kubernetes'
+/// pod lifecycle; the kubelet's computeInitContainerActions and termination_order.go).
 struct PodPlanBuilder {
   private let view: PodPlanner.View
   private let now: Instant
@@ -14,8 +14,8 @@ struct PodPlanBuilder {
   private var wake: Instant?
   private var isPreparing = false
 
-  /// The time between SIGTERM and SIGKILL where others have used the grace period up
-  /// (the kubelet's minimumGracePeriodInSeconds).
+  /// The time between SIGTERM and SIGKILL if the grace period is already used up (the kubelet's
+  /// minimumGracePeriodInSeconds).
   private static let graceSecondsMin: Int64 = 2
 
   init(view: PodPlanner.View, now: Instant, backoff: RestartBackoff) {
@@ -25,7 +25,7 @@ struct PodPlanBuilder {
     desiredState = view.desiredState ?? DesiredPodState(generation: 0, containers: [])
   }
 
-  /// The effects in their order.
+  /// All effects of the plan, in order.
   var finalEffects: [PodPlanner.Effect] {
     var effects = effects
     if let wake { effects.append(.wake(at: wake)) }
@@ -33,7 +33,8 @@ struct PodPlanBuilder {
     let isIdle = isSettled && isComplete
     desiredState.isReleased =
       isIdle && (desiredState.isReleased || view.isSupervised || !desiredState.containers.isEmpty)
-    // Before its teardown begins: half of a sandbox must never be taken for a whole one.
+    // Clear the sandbox before its teardown starts, so that a partial one is never treated as
+    // complete.
     if isIdle { desiredState.sandbox = nil }
     if desiredState != view.desiredState ?? DesiredPodState(generation: 0, containers: []) {
       desiredState.generation += 1
@@ -91,8 +92,8 @@ struct PodPlanBuilder {
     wake = min(wake ?? time, time)
   }
 
-  /// Puts the sandbox that stands into the orders. Answers false while containers of an earlier one
-  /// have yet to end.
+  /// Puts the ready sandbox into the desired state. Returns false while containers of an earlier
+  /// sandbox are still running.
   private mutating func switchToReadySandbox(graceSeconds: Int) -> Bool {
     guard let readySandbox = view.readySandbox else { return true }
     if readySandbox.sandbox.id != desiredState.sandbox?.id, !isSettled {
@@ -118,9 +119,9 @@ struct PodPlanBuilder {
     return true
   }
 
-  /// The containers that may run by now.
+  /// Returns the containers that may run now.
   private func runnableContainers(_ pod: Pod, isFinished: Bool) -> [ContainerSpec] {
-    // A pod of containers that has ended has lost its sandbox; a new image does not wake it.
+    // A finished container pod has lost its sandbox, so an image change does not restart it.
     if isFinished, pod.setup != nil { return [] }
     var due: [ContainerSpec] = []
     let hasStarted = progress.isInitialized(pod)
@@ -169,10 +170,10 @@ struct PodPlanBuilder {
         resize(index, to: template, graceSeconds: pod.gracePeriodSeconds)
       }
     case .cancelled:
-      // Stopped before it began, and now wanted again.
+      // It was stopped before it started, and is now needed again.
       start(spec, of: pod, consecutiveRestarts: container.consecutiveRestarts)
     case .exited(let exit):
-      // Its work may have gone with the sandbox, as in a volume in memory.
+      // An init container's results may have been lost with the sandbox, as in a memory volume.
       let mustRerun =
         !progress.isInCurrentSandbox(spec.name) && pod.initContainers.contains(spec)
         && !container.isReset
@@ -192,10 +193,11 @@ struct PodPlanBuilder {
     }
   }
 
-  /// Orders the container's next attempt, or asks for its spec.
+  /// Adds the container's next attempt to the desired state, or requests its spec.
   private mutating func start(_ spec: ContainerSpec, of pod: Pod, consecutiveRestarts: Int = 0) {
     let last = desiredState[spec.name]
-    // The record is ahead only after the orders were lost. Its attempt must not run again.
+    // The observed state is ahead only after the desired state was lost. Its attempt must not run
+    // again.
     let attempt = max((last?.attempt ?? 0) + 1, view.observedState?[spec.name]?.attempt ?? 0)
     guard var spec = pod.setup == nil ? spec : view.preparedSpecs[spec.name] else {
       isPreparing = true
@@ -203,7 +205,7 @@ struct PodPlanBuilder {
     }
     spec.oci?.sandboxID = desiredState.sandbox?.id ?? ""
     if view.resizeRejection != nil {
-      // A container that has never run has no earlier resources to go by, and waits.
+      // A container that has never run has no previous resources to use, so it waits.
       guard let current = last?.spec.oci?.resources else { return }
       spec.oci?.resources = current
     }
@@ -218,7 +220,8 @@ struct PodPlanBuilder {
     }
   }
 
-  /// Gives a running container its new resources: in place, unless its policy wants a restart.
+  /// Applies new resources to a running container: in place, unless its resize policy requires a
+  /// restart.
   private mutating func resize(_ index: Int, to template: ContainerTemplate, graceSeconds: Int) {
     guard view.resizeRejection == nil,
       let current = desiredState.containers[index].spec.oci?.resources,
@@ -231,7 +234,8 @@ struct PodPlanBuilder {
     }
   }
 
-  /// Stops containers that the pod no longer names and drops the order once they ended.
+  /// Stops containers that are no longer in the pod, and removes them from the desired state after
+  /// they exit.
   private mutating func removeContainers(notIn pod: Pod) {
     let names = Set(pod.containerNames)
     for index in desiredState.containers.indices.reversed()
@@ -246,7 +250,7 @@ struct PodPlanBuilder {
 
   // MARK: - Stopping
 
-  /// Neither a hook nor a signal comes while proxies may still send the pod new connections.
+  /// Stops the pod. Hooks and signals wait while proxies may still send it new connections.
   mutating func stop(_ pod: Pod) {
     if let start = view.gracePeriodStart, now < start, isRunningAnything {
       return requeue(at: start)
@@ -261,19 +265,20 @@ struct PodPlanBuilder {
       haveOthersExited = haveOthersExited && progress.hasTerminated(desiredState.containers[index])
       stopContainer(index, graceSeconds: graceSeconds)
     }
-    // A sidecar that has yet to begin might find no sandbox, and nobody needs it any more.
+    // Also cancel pending sidecars, which might find no sandbox and are no longer needed.
     for index in desiredState.containers.indices where desiredState.sandbox != nil {
       guard case .pending = progress.phase(of: desiredState.containers[index]) else { continue }
       stopContainer(index, graceSeconds: graceSeconds)
     }
     if haveOthersExited || graceSeconds == 0 { return stopSidecars(graceSeconds: graceSeconds) }
-    // Only the signals wait their turn: a proxy's hook drains it while the others end.
+    // Only the signals are ordered. A sidecar proxy's preStop hook drains it while the other
+    // containers stop.
     for name in view.sidecars where view.health.preStops[name] == .pending {
       effects.append(.preStop(container: name))
     }
   }
 
-  /// The last one first, each once the one behind it has ended; without grace all at once.
+  /// Stops the sidecars one at a time in reverse order, or all together if the grace period is 0.
   private mutating func stopSidecars(graceSeconds: Int) {
     for name in view.sidecars.reversed() {
       guard let index = index(of: name),
@@ -284,14 +289,14 @@ struct PodPlanBuilder {
     }
   }
 
-  /// Tells a container to end, once what it wants done before is done. A shorter grace overrides; a
-  /// longer one never prolongs a stop that is under way. `since`: when the grace period began, if
-  /// that was before now.
+  /// Requests that a container stop, after its preStop hook. A shorter grace period overrides a
+  /// stop in progress, but a longer one never extends it. `since` is the start of the grace period,
+  /// if that was earlier.
   private mutating func stopContainer(
     _ index: Int, graceSeconds: Int, since: Instant? = nil, isProbeFailure: Bool = false
   ) {
     let container = desiredState.containers[index]
-    // Its end was its own, and must not read as one that we caused.
+    // It exited by itself, which must not look like a requested stop.
     if case .exited = progress.phase(of: container) { return }
     let disruption = (view.eviction ?? desiredState.failure)?.disruption ?? view.suspension
     let graceMax = disruption?.graceSecondsMax ?? .max
@@ -318,13 +323,13 @@ struct PodPlanBuilder {
       isProbeFailure: container.stop?.isProbeFailure ?? isProbeFailure)
   }
 
-  // MARK: - Where the pod stands
+  // MARK: - Pod state
 
   private var progress: PodProgress {
     PodProgress(desiredState: desiredState, observedState: view.observedState)
   }
 
-  /// The supervisor has taken up the orders, and nothing runs or is about to.
+  /// Whether the supervisor has processed the desired state, and no container runs or is about to.
   private var isSettled: Bool {
     !isRunningAnything && desiredState.containers.allSatisfy(progress.hasTerminated)
   }
@@ -338,7 +343,7 @@ struct PodPlanBuilder {
     }
   }
 
-  /// Whether a settled pod stays as it is: no restart is due, now or later.
+  /// Whether a settled pod stays as it is, because no restart is due now or later.
   private var isComplete: Bool {
     switch view.intent {
     case .stop, .remove, .invalid: true
@@ -346,14 +351,14 @@ struct PodPlanBuilder {
     }
   }
 
-  /// Something runs, or is to be started: somebody must watch it. A pod that only waits for its
-  /// back-off, or has ended, needs nobody. The first one starts while the sandbox is being made.
+  /// Whether a container runs or is about to start. A pod that is in backoff or has finished needs
+  /// no supervisor. The first supervisor starts while the sandbox is being created.
   private var needsSupervisor: Bool {
     if desiredState.containers.isEmpty, isPreparing { return true }
     let wouldStart = desiredState.containers.contains { container in
       if case .pending = progress.phase(of: container) { container.stop == nil } else { false }
     }
-    // The sandbox that the orders name may have gone with a reboot.
+    // The sandbox in the desired state may have been lost in a reboot.
     if wouldStart, desiredState.sandbox != nil, view.readySandbox == nil { return false }
     return isRunningAnything || !desiredState.containers.allSatisfy(progress.hasTerminated)
   }

@@ -1,14 +1,15 @@
 public import Base
 
-/// Decides what to do next about one pod: desired + observed + now -> ordered effects.
+/// Decides the next actions for one pod. It is a pure function of the pod's state and the current
+/// time.
 ///
-///     desired  ---\
-///     supplies ----+--> plan --> prepare, order, start the supervisor, look again,
-///     orders   ----|             tear down, forget
-///     record   ---/
+///     pod spec -------\
+///     prerequisites ---+--> plan --> prepare a container, save the desired state,
+///     desired state ---|             start the supervisor, requeue, tear down, remove the pod
+///     observed state -/
 ///
-/// Level-triggered: planning twice on the same view gives the same plan, and every crash between
-/// two effects leaves a view from which the next plan goes on.
+/// It is level-triggered: the same view always produces the same plan, and after a crash between
+/// any two effects, the next plan continues from the resulting view.
 public struct PodPlanner: Sendable {
   public var backoff: RestartBackoff
 
@@ -16,55 +17,56 @@ public struct PodPlanner: Sendable {
     self.backoff = backoff
   }
 
-  /// What the node must do about a pod.
+  /// The action that a pod's spec requires of the node.
   public indirect enum Intent: Equatable, Sendable {
     case run(Pod)
-    /// The object is being deleted and still there: stop, and report the end.
+    /// The pod is being deleted, but its key still exists: stop it, and report its termination.
     case stop(Pod)
-    /// The key is gone: stop, then forget.
+    /// The pod's key was deleted: stop the pod, and then remove it from the node.
     case remove(graceSeconds: Int)
-    /// The value cannot be run; what ran before is stopped, unless something is only absent.
-    /// `isDeleted`: its end is waited for.
+    /// The spec is invalid. Running containers are stopped, unless the error is only a missing
+    /// object. `isDeleted` is true if the pod is being deleted.
     case invalid(PodError, isDeleted: Bool)
   }
 
-  /// All that a plan looks at.
+  /// All inputs of a plan.
   public struct View: Equatable, Sendable {
     public var intent: Intent
-    /// The last orders written; nil before the first.
+    /// The last saved desired state; nil before the first.
     @IndirectOptional public var desiredState: DesiredPodState?
     public var observedState: ObservedPodState?
-    /// The supervisor holds the pod's lock, or was started and has not answered yet.
+    /// Whether a supervisor holds the pod's lock, or has been started and has not exited.
     public var isSupervised: Bool
-    /// When this agent saw each container's last exit; the restart's wait counts from there.
+    /// When this agent saw each container's last exit. The restart backoff counts from that time.
     public var exitObservedTimes: [String: Instant]
-    /// Why the node does not take a pod that it has never ordered anything of.
+    /// Why the node does not admit the pod. It applies only if the pod has no desired state yet.
     @IndirectOptional public var rejection: PodFailure?
-    /// When this life of the agent took the pod.
+    /// When this agent process admitted the pod.
     public var admittedAt: WallTime?
-    /// When the pod has been active for as long as it may.
+    /// When the pod's `activeDeadlineSeconds` expires.
     public var activeDeadline: Instant?
-    /// What is known of the containers that run.
+    /// The probe and hook state of the running containers.
     public var health = Health()
-    /// Init containers that go on beside the others, in order.
+    /// The names of the sidecar containers, in order.
     public var sidecars: [String] = []
-    /// The start of the grace period. It lies ahead while the pod waits to leave its Services.
+    /// The start of the grace period. It is in the future while the pod's connections are draining.
     public var gracePeriodStart: Instant?
-    /// Why nothing of the pod can be started now.
+    /// Why no container of the pod can start now.
     @IndirectOptional public var waitingReason: WaitingReason?
-    /// Why single containers cannot, by their names.
+    /// Why individual containers cannot start, by container name.
     public var containerWaitingReasons: [String: WaitingReason] = [:]
-    /// Nil until containers have a place to begin in, and for processes of the host.
+    /// Nil until the sandbox is ready for containers, and for host processes.
     public var readySandbox: ReadySandbox?
-    /// The specs that were made for `Effect.prepare`, by the containers' names.
+    /// The specs that were created for `Effect.prepare`, by container name.
     public var preparedSpecs: [String: ContainerSpec] = [:]
-    /// Nothing of the pod stands on the host beside its folder.
+    /// Whether the pod has no resources on the host other than its directory.
     public var hasNoHostResources = true
-    /// Why the pod must leave the node although it runs.
+    /// Why the node evicts the pod, if it does.
     public var eviction: PodFailure?
-    /// The terms on which the containers are stopped until the node starts again.
+    /// Set while the containers are stopped for a node shutdown, to be restarted when the node
+    /// starts again.
     public var suspension: DisruptionSettings?
-    /// Why the node does not give the pod the resources that it asks for by now.
+    /// Why the node does not grant the pod's requested resize.
     public var resizeRejection: WaitingReason?
     public var runtime = RuntimeClass.process
 
@@ -80,28 +82,28 @@ public struct PodPlanner: Sendable {
     }
   }
 
-  /// A sandbox with its network and its volumes.
+  /// A sandbox whose network and volumes are set up.
   public struct ReadySandbox: Equatable, Sendable {
     public var sandbox: Sandbox
     public var addresses: [String]
   }
 
-  /// Names of containers whose present attempt ...
+  /// The probe and hook state of each container's current attempt, by container name.
   public struct Health: Equatable, Sendable {
-    /// ... has started: what waits for it may begin.
+    /// The containers that have started, so that the containers that wait for them may start.
     public var started: Set<String> = []
     public var ready: Set<String> = []
-    /// ... failed a probe, so that it is to be started anew.
+    /// The containers that failed a probe and must be restarted.
     public var failing: Set<String> = []
-    /// ... failed a probe that has a grace period of its own, in seconds.
+    /// The grace period in seconds of each failed probe that specifies its own.
     public var probeGracePeriods: [String: Int] = [:]
-    /// ... wants something done before it is told to end.
+    /// The state of each preStop hook.
     public var preStops: [String: PreStopState] = [:]
 
     public init() {}
   }
 
-  /// How far what a container wants done before its end is.
+  /// The progress of a container's preStop hook.
   public enum PreStopState: Equatable, Sendable {
     case pending
     case running(since: Instant)
@@ -109,19 +111,19 @@ public struct PodPlanner: Sendable {
   }
 
   public enum Effect: Hashable, Sendable {
-    /// This attempt is due: make its spec, and plan again with it.
+    /// This attempt is due: create its spec, and plan again with it.
     case prepare(container: String, attempt: Int)
-    /// Write these orders durably, then wake the supervisor if there is one.
+    /// Save this desired state durably, and then notify the supervisor if there is one.
     case saveDesiredState(DesiredPodState)
-    /// Start a supervisor; it cleans up what a lost one left behind before it obeys the orders.
+    /// Start a supervisor, which first cleans up after its predecessor.
     case startSupervisor
-    /// Do what the container wants done before it ends, unless that is under way.
+    /// Run the container's preStop hook, unless it is already running.
     case preStop(container: String)
-    /// Plan again at this time, if nothing else happens before.
+    /// Plan again at this time, unless an event comes first.
     case wake(at: Instant)
-    /// Nothing of the pod runs or will: remove what stands of it on the host.
+    /// Remove the pod's resources from the host, because no container runs or will run.
     case tearDown
-    /// Nothing of the pod runs and nobody wants it: remove its folder and its reported status.
+    /// Remove the directory and the reported status of a deleted pod that is no longer running.
     case removePod
   }
 
@@ -131,7 +133,7 @@ public struct PodPlanner: Sendable {
     case .run(let pod): builder.run(pod)
     case .stop(let pod): builder.stop(pod)
     case .remove(let graceSeconds): builder.stopAll(graceSeconds: graceSeconds)
-    // It may still come: what the pod's other containers do goes on.
+    // The missing object may still be created, so the pod's other containers keep running.
     case .invalid(.unavailable, isDeleted: false) where view.eviction == nil: break
     case .invalid: builder.stopAll(graceSeconds: Pod.graceSecondsDefault)
     }

@@ -1,13 +1,13 @@
-/// Where a pod's containers stand: what was ordered of them beside what was recorded.
+/// The progress of a pod's containers, derived by comparing their desired and observed states.
 struct PodProgress {
   let desiredState: DesiredPodState?
   let observedState: ObservedPodState?
 
   enum ContainerPhase {
-    /// The supervisor has yet to take the order up.
+    /// The supervisor has not processed the desired state yet.
     case pending
     case running
-    /// It was stopped before it began; there is no exit to report.
+    /// The container was stopped before it started, so there is no exit to report.
     case cancelled
     case exited(ContainerExit)
   }
@@ -32,7 +32,7 @@ struct PodProgress {
     }
   }
 
-  /// How a container ended for good; nil where it has not, or was never ordered.
+  /// Returns a container's exit if it will not be restarted, or else nil.
   private func finalExit(of container: String, rules: RestartRules) -> ContainerExit? {
     guard let desired = desiredState?[container], case .exited(let exit) = phase(of: desired) else {
       return nil
@@ -40,8 +40,8 @@ struct PodProgress {
     return desired.shouldRestart(after: exit, by: rules) ? nil : exit
   }
 
-  /// Whether a container was last ordered for the sandbox that the pod has now; false where it was
-  /// never ordered.
+  /// Whether a container's desired state belongs to the pod's current sandbox. False if it has no
+  /// desired state.
   func isInCurrentSandbox(_ container: String) -> Bool {
     guard let desired = desiredState?[container] else { return false }
     return desiredState?.sandbox.map { $0.id == desired.spec.oci?.sandboxID } ?? true
@@ -56,7 +56,7 @@ struct PodProgress {
       && finalExit(of: container, rules: RestartRules(policy: .onFailure)) != nil
   }
 
-  /// Every container has ended for good, or an init container that is not started again has failed.
+  /// Whether every container has exited permanently, or an init container has failed permanently.
   func isFinished(_ pod: Pod) -> Bool {
     let allExited = pod.containers.allSatisfy { spec in
       finalExit(of: spec.name, rules: pod.restartRules(of: spec.name)) != nil
@@ -64,7 +64,7 @@ struct PodProgress {
     return allExited || hasInitFailed(pod)
   }
 
-  /// Whether an init container has failed that is not started again.
+  /// Whether an init container has failed and will not be restarted.
   func hasInitFailed(_ pod: Pod) -> Bool {
     pod.initContainers.contains { spec in
       !pod.isSidecar(spec.name)

@@ -1,5 +1,5 @@
-/// How long a container waits before it is started again, as the kubelet does it: the first restart
-/// at once, then `base` doubling up to `longest`; a run of `resetAfter` clears the row.
+/// The delay before a container restarts, as in the kubelet: none for the first restart, and then
+/// `base`, doubling up to `longest`. A run of `resetAfter` resets the backoff.
 public struct RestartBackoff: Equatable, Sendable {
   public var base: Duration
   public var longest: Duration
@@ -15,7 +15,7 @@ public struct RestartBackoff: Equatable, Sendable {
     self.resetAfter = resetAfter
   }
 
-  /// The wait before the restart that follows `restarts` restarts in a row; `restarts` >= 0.
+  /// Returns the delay after `restarts` consecutive restarts, which must not be negative.
   public func delay(restarts: Int) -> Duration {
     precondition(restarts >= 0, "restarts are counted upward")
     guard restarts > 0 else { return .zero }

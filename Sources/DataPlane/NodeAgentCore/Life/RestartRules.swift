@@ -1,6 +1,6 @@
 import Objects
 
-/// The conditions under which one container is started again.
+/// The conditions under which one container is restarted.
 struct RestartRules: Equatable, Sendable {
   let policy: Pod.RestartPolicy
   /// The first rule that matches overrides the policy.

@@ -1,17 +1,17 @@
 public import Base
 
-/// Turns a container's log in the CRI format into what a client asked for, however the bytes are
-/// cut.
+/// Converts a container log in the CRI format to the output that a client requested. The input may
+/// be divided anywhere.
 public struct CRILogDecoder: Sendable {
   private let since: WallTime?
   private let timestamps: Bool
   private var bytesLeft: Int?
-  /// A line that is not whole yet.
+  /// An incomplete line.
   private var pending: [UInt8] = []
-  /// The part before was the last of its line.
+  /// Whether the previous part ended its line.
   private var isLineStart = true
 
-  /// Longer lines are none of ours: a part has 16 KiB.
+  /// A longer line cannot come from Keelson, whose parts have at most 16 KiB.
   private static let lineBytesMax = 64 << 10
 
   public init(_ options: ContainerLogOptions) {
@@ -20,10 +20,10 @@ public struct CRILogDecoder: Sendable {
     bytesLeft = options.limitBytes
   }
 
-  /// The limit is reached: nothing more comes.
+  /// Whether the byte limit has been reached.
   public var isDone: Bool { bytesLeft == 0 }
 
-  /// Takes what was read of the file and writes the texts of every whole line into `output`.
+  /// Appends bytes from the file, and writes the text of every complete line to `output`.
   public mutating func append(_ bytes: Bytes, into output: inout ByteBuffer) {
     var start = 0
     for offset in 0..<bytes.count where bytes[offset] == UInt8(ascii: "\n") {
@@ -44,7 +44,7 @@ public struct CRILogDecoder: Sendable {
     }
   }
 
-  /// `<time> <stream> <F or P> <text>`; what is not of this form is left out, as the kubelet does.
+  /// Decodes `<time> <stream> <F or P> <text>`. As in the kubelet, other lines are skipped.
   private mutating func write(_ line: Bytes, into output: inout ByteBuffer) {
     guard let first = Self.space(line, from: 0), let second = Self.space(line, from: first + 1),
       second + 2 <= line.count

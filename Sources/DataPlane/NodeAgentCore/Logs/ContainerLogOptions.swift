@@ -1,30 +1,29 @@
 public import Base
 
-/// What of a container's log is asked for, as a kubelet's `/containerLogs` has it (core/v1
-/// PodLogOptions).
+/// The options of a request to the kubelet's `/containerLogs` (core/v1 PodLogOptions).
 public struct ContainerLogOptions: Equatable, Sendable {
-  /// Goes on until the container ends.
+  /// Whether to stream the log until the container exits.
   public var follow = false
-  /// Of the attempt before the present one.
+  /// Whether to return the log of the previous attempt.
   public var previous = false
-  /// At most so many lines, counted from the end; nil for all.
+  /// The maximum number of lines from the end of the log; nil for all.
   public var tailLines: Int?
-  /// Nothing older.
+  /// The time before which lines are omitted.
   public var since: WallTime?
-  /// Each line begins with the time at which it was written.
+  /// Whether to prefix each line with its timestamp.
   public var timestamps = false
-  /// At most so many bytes.
+  /// The maximum number of bytes to return.
   public var limitBytes: Int?
 
   public init() {}
 
-  /// Why a query cannot be understood: the parameter's name.
+  /// The error for an invalid query parameter.
   public struct InvalidParameter: Error, Equatable, Sendable {
     public let parameter: String
   }
 
-  /// Reads a query that needs no decoding: API servers send names, digits and times in UTC. Unknown
-  /// parameters are ignored.
+  /// Parses a query without percent-decoding, because API servers send only names, digits and UTC
+  /// times. Unknown parameters are ignored.
   public init(query: String, now: WallTime) throws(InvalidParameter) {
     for pair in query.split(byte: "&") {
       let sides = pair.split(byte: "=", maxSplits: 1, omittingEmptySubsequences: false)

@@ -1,13 +1,13 @@
 import Base
 
-/// Where a pod's logs are, and which of them there are.
+/// The information needed to find a pod's container logs.
 public struct PodLogInfo: Equatable, Sendable {
   public let uid: String
-  /// The containers' names.
   public let containers: [String]
   /// Nil before the first container has run.
   public let observedState: ObservedPodState?
-  /// Containers that have ended and will begin again: their last attempt is the previous one.
+  /// The containers that have exited and will restart. Their last attempt counts as the previous
+  /// one.
   public let restarting: Set<String>
 
   public init(
@@ -20,7 +20,7 @@ public struct PodLogInfo: Equatable, Sendable {
     self.restarting = restarting
   }
 
-  /// Why there is no log, in the kubelet's words (kubelet validateContainerLogStatus).
+  /// Why there is no log, with the kubelet's messages (validateContainerLogStatus).
   public enum LookupError: Error, Hashable, Sendable {
     /// 404.
     case notFound(String)
@@ -28,7 +28,7 @@ public struct PodLogInfo: Equatable, Sendable {
     case badRequest(String)
   }
 
-  /// The attempt of a container whose log is asked for.
+  /// Returns the number of the attempt whose log is requested.
   public func attempt(
     _ container: String, previous: Bool, of pod: String
   ) throws(LookupError) -> Int {
@@ -59,8 +59,8 @@ public struct PodLogInfo: Equatable, Sendable {
 }
 
 extension AgentCore {
-  /// The pod of that name; of several, as while one is replaced by its namesake, the one that is
-  /// not on its way out. Nil where the node has none.
+  /// Returns the log information of the pod with this name, if the node has one. If there are
+  /// several, as during a replacement, it prefers one that is not terminating.
   public func logInfo(namespace: String, name: String) -> PodLogInfo? {
     var found: PodLogInfo?
     for uid in pods.keys.sorted() {
@@ -84,7 +84,7 @@ extension AgentPod {
     }
   }
 
-  /// As the pod's status tells it: these wait, and the end that they had is their last state.
+  /// The containers that wait to restart. As in the pod status, their exit is their last state.
   private var restarting: Set<String> {
     guard case .run(let pod) = intent,
       !PodProgress(desiredState: desiredState, observedState: observedState).isFinished(pod)

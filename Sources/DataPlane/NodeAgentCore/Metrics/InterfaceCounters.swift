@@ -1,6 +1,6 @@
 import Base
 
-/// Counts the traffic of one network interface since it was made.
+/// The traffic counters of one network interface since its creation.
 public struct InterfaceCounters: Equatable, Sendable {
   public let name: String
   let received: Direction
@@ -13,7 +13,7 @@ public struct InterfaceCounters: Equatable, Sendable {
     let drops: Int64
   }
 
-  /// Reads the text of /proc/PID/net/dev (proc_net(5)), and leaves out the loopback interface.
+  /// Parses /proc/PID/net/dev (proc_net(5)), and omits the loopback interface.
   public static func all(in table: String) -> [InterfaceCounters] {
     table.split(byte: "\n").compactMap { line in
       let fields = line.split { $0 == " " || $0 == ":" }

@@ -1,10 +1,10 @@
 import Base
 
-/// Writes Prometheus' text format 0.0.4 for series that come and go with their pods.
+/// Writes the Prometheus text format 0.0.4, for series that exist only as long as their pods.
 struct MetricsWriter {
   private(set) var text = ""
 
-  /// Pairs something that was measured with the labels of all its series.
+  /// A measured object, and the labels of all its series.
   struct Row<Subject> {
     let subject: Subject
     fileprivate let labels: String
@@ -16,7 +16,7 @@ struct MetricsWriter {
     }
   }
 
-  /// Adds a sample for each row that has a value. A name that ends in `_total` is a counter's.
+  /// Adds a sample for each row that has a value. A name that ends in `_total` is a counter.
   mutating func add<Subject, Value: Numeric>(
     _ name: String, _ help: String, of rows: [Row<Subject>], _ value: (Subject) -> Value?
   ) {

@@ -1,6 +1,6 @@
 import Base
 
-/// The pages have the kubelet's names and labels, so that dashboards for Kubernetes read them.
+/// The metrics use the kubelet's names and labels, so that Kubernetes dashboards work with them.
 extension NodeStats {
   private typealias Row = MetricsWriter.Row
 
@@ -8,7 +8,7 @@ extension NodeStats {
   private static let workingSetHelp =
     "Working set (memory in use minus inactive page cache), in bytes."
 
-  /// This is the text of `/metrics/resource`.
+  /// The response body of `/metrics/resource`.
   public var resourceMetrics: String {
     var writer = MetricsWriter()
     let containers = pods.flatMap { pod in
@@ -21,7 +21,7 @@ extension NodeStats {
     return writer.text
   }
 
-  /// This is the text of `/metrics/cadvisor`.
+  /// The response body of `/metrics/cadvisor`.
   public var cadvisorMetrics: String {
     var writer = MetricsWriter()
     writer.add("machine_cpu_cores", "Number of logical CPU cores.", of: [Row(processors)]) { $0 }

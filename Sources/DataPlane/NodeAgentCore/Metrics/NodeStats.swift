@@ -7,7 +7,7 @@ public struct NodeStats: Sendable {
   public var processors: Int
   public var memoryBytes: Int64
   public var bootTime: WallTime?
-  /// The host's network interfaces, without those that lead to pods.
+  /// The host's network interfaces, except the veth links of pods.
   public var interfaces: [InterfaceCounters] = []
   public var pods: [PodStats] = []
 
@@ -19,11 +19,11 @@ public struct NodeStats: Sendable {
   }
 }
 
-/// Holds the figures of a pod in which at least one container runs.
+/// The statistics of a pod that has at least one running container.
 public struct PodStats: Sendable {
   public var pod: RunningPod
   public var containers: [ContainerStats]
-  /// The list is empty for a pod that uses its host's network.
+  /// Empty for a pod that uses the host network.
   public var interfaces: [InterfaceCounters] = []
 
   public init(_ pod: RunningPod, containers: [ContainerStats]) {
@@ -38,11 +38,11 @@ public struct PodStats: Sendable {
   }
 }
 
-/// Holds the figures of one running container.
+/// The statistics of one running container.
 public struct ContainerStats: Sendable {
   public var container: RunningContainer
   public var counters: UsageSample.Counters
-  /// It is nil for a process that has no control group.
+  /// Nil for a process that has no cgroup.
   public var group: CgroupStats?
 
   public init(_ container: RunningContainer, counters: UsageSample.Counters, group: CgroupStats?) {
@@ -54,13 +54,13 @@ public struct ContainerStats: Sendable {
 
 /// The counters and limits of a cgroup, other than its total CPU time and working set.
 public struct CgroupStats: Equatable, Sendable {
-  /// The path begins at the root of the hierarchy.
+  /// The cgroup's path, relative to the root of the hierarchy.
   public var path = ""
   /// The kernel counts periods only under a CPU limit.
   public var periods: Int64 = 0
   public var throttledPeriods: Int64 = 0
   public var throttledTime = Duration.zero
-  /// This includes all cached files.
+  /// The total memory usage, including the page cache.
   public var memoryBytes: Int64 = 0
   public var anonymousBytes: Int64 = 0
   public var cacheBytes: Int64 = 0

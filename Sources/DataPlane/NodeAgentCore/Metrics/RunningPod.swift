@@ -4,10 +4,10 @@ public import Base
 public struct RunningPod: Sendable {
   public let name: PodName
   public let containers: [RunningContainer]
-  /// The keys are the containers' names.
+  /// The images, by container name.
   public let images: [String: String]
   public let hasOwnNetwork: Bool
-  /// The pod's claims have their files at these paths of the host. The keys are their names.
+  /// The host paths of the pod's claims, by claim name.
   public let claimPaths: [String: String]
   /// The last measurement of each claim that is an NFS or CSI volume.
   let claimStats: [String: VolumeStats]
@@ -32,7 +32,7 @@ extension RunningPod {
 }
 
 extension AgentCore {
-  /// The pods come in the order of their uids.
+  /// The running pods, sorted by UID.
   public var runningPods: [RunningPod] {
     let running = Dictionary(grouping: runningContainers, by: \.pod)
     return podUIDs.compactMap { uid in
@@ -50,7 +50,7 @@ extension AgentCore {
     }
   }
 
-  /// Tells whether each of the pod's main containers has been started at least once.
+  /// Whether each of the pod's regular containers has been started at least once.
   public func hasStarted(_ uid: String) -> Bool {
     guard let observedState = pods[uid]?.observedState, let containers = pods[uid]?.pod?.containers
     else {

@@ -44,8 +44,8 @@ public struct VolumeStats: Hashable, Sendable {
     return object
   }
 
-  /// Writes the series `kubelet_volume_stats_*`, once for each claim that the pods use. `measure`
-  /// takes a path of the host, and returns nil if it cannot be read.
+  /// Returns the series `kubelet_volume_stats_*`, once for each claim that the pods use. `measure`
+  /// reads a host path, and returns nil if that fails.
   public static func metricsText(of pods: [RunningPod], measure: (String) -> VolumeStats?) -> String
   {
     var rows: [MetricsWriter.Row<VolumeStats>] = []

@@ -1,25 +1,26 @@
 public import Base
 
-/// The names and addresses by which the nodes of one host meet. Nodes are counted from 0.
+/// The interface names and addresses of the bridge that connects the nodes of one host. Nodes are
+/// numbered from 0.
 ///
 ///     host     keelson0  10.243.0.1/24     ports keelson-n2, keelson-n3, ...
 ///     node 1   eth0      10.243.0.2/24     default via 10.243.0.1
 public struct BridgeLayout: Equatable, Sendable {
   /// The nodes' addresses: one range for each family, IPv4 first.
   public let ranges: [IPRange]
-  /// The bridge's hardware address, which also tells whose bridge it is.
+  /// The bridge's MAC address, which also identifies the cluster that owns it.
   public let hardwareAddress: [UInt8]
 
-  /// All clusters use one name, since a host can route the addresses of Services for one only.
+  /// All clusters use the same name, because a host can route the Service addresses of only one.
   public static let name = "keelson0"
   public static let table = "keelson-bridge"
   public static let nodeInterface = "eth0"
 
-  /// `owner` is any text that no other cluster of the host has.
+  /// `owner` is any string that is unique among the host's clusters.
   public init(ranges: [IPRange], owner: String) {
     self.ranges = ranges
     let tag = CRC32C.checksum(Bytes(owner))
-    // The first byte marks an address that no maker of hardware has given out.
+    // The first byte marks a locally administered address.
     hardwareAddress = [2] + [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: tag >> $0) } + [0]
   }
 
@@ -28,15 +29,16 @@ public struct BridgeLayout: Equatable, Sendable {
     ranges.map { $0.first.advanced(by: UInt128(index + 1)) }
   }
 
-  /// Describes the host's end of a node's link.
+  /// Returns the name and MAC address of the host's end of a node's link.
   public func port(ofNode index: Int) -> (name: String, hardwareAddress: [UInt8]) {
     ("keelson-n\(index + 1)", hardwareAddress.dropLast() + [UInt8(index)])
   }
 
-  /// Writes the table for `nft -f` that gives the nodes a way out under the host's address.
+  /// Returns the `nft -f` script that masquerades the nodes' outbound traffic with the host's
+  /// address.
   ///
-  /// The cluster's own ranges are spared by address and not by link, because on many hosts even
-  /// the packets that only cross the bridge come by here.
+  /// The cluster's ranges are excluded by address, not by link, because on many hosts even bridged
+  /// packets pass through this chain.
   public func rules(for range: IPRange, excluding internalRanges: [IPRange]) -> String {
     let (family, ip) = (range.family, range.family.nftName)
     let excluded = ([range] + internalRanges).filter { $0.family == family }.map(\.description)

@@ -4,9 +4,9 @@ import JSON
 /// A list of CNI plugins, each with the configuration that it gets for one pod (CNI specification
 /// 1.1, sections 1 to 3).
 public struct CNIChain: Equatable, Sendable {
-  /// ADD calls them in this order, DEL in the opposite one.
+  /// ADD calls them in this order, and DEL in reverse.
   public let plugins: [Plugin]
-  /// The folders of the plugins' programs, with colons between them.
+  /// The directories of the plugin executables, separated by colons.
   public let searchPath: String
   private let disablesCheck: Bool
   private let disablesGC: Bool
@@ -31,7 +31,7 @@ public struct CNIChain: Equatable, Sendable {
   }
 
   public struct Plugin: Equatable, Sendable {
-    /// The name of its program.
+    /// The name of the plugin's executable.
     public let type: String
     fileprivate var configuration: JSONObject
 
@@ -61,7 +61,7 @@ public struct CNIChain: Equatable, Sendable {
       return Bytes(JSONValue.object(input).text())
     }
 
-    /// Hands the plugin those of the runtime's offers that it names as its capabilities.
+    /// Passes the plugin the runtime arguments for the capabilities that it declares.
     fileprivate mutating func applyCapabilities(_ capabilityArguments: JSONObject) {
       let supported = capabilityArguments.members.filter {
         configuration["capabilities"]?[$0.name] == true
@@ -71,7 +71,7 @@ public struct CNIChain: Equatable, Sendable {
     }
   }
 
-  /// Picks the file that counts among those of a configuration folder.
+  /// Selects the configuration file to use among the files of a directory.
   public static func chosenFile(among names: [String]) -> String? {
     names.filter { [".conflist", ".conf", ".json"].contains(where: $0.hasSuffix) }.min()
   }
@@ -133,8 +133,9 @@ public struct CNIChain: Equatable, Sendable {
       && !(command == .check && disablesCheck) && !(command == .collectGarbage && disablesGC)
   }
 
-  /// Returns the highest version that both the list and Keelson know (CNI §1, "Version
-  /// considerations"). Where there is none, the plugins judge the list's own.
+  /// Returns the highest version that both the list and Keelson support (CNI §1, "Version
+  /// considerations"). If there is none, it returns the list's own version, for the plugins to
+  /// validate.
   private static func version(of list: JSONValue) -> JSONValue? {
     let offered = (list["cniVersions"]?.array ?? []) + [list["cniVersion"] ?? .null]
     let known: [JSONValue] = ["1.1.0", "1.0.0", "0.4.0", "0.3.1", "0.3.0", "0.2.0", "0.1.0"]
@@ -160,7 +161,7 @@ public struct CNIChain: Equatable, Sendable {
     ]
   }
 
-  /// Reads the error that a failed plugin printed; nil where it printed something else.
+  /// Parses the error that a failed plugin printed. Returns nil for any other output.
   public static func errorMessage(in output: Bytes) -> String? {
     guard let error = try? JSONValue(parsing: output) else { return nil }
     let parts = ["msg", "details"].compactMap { error[$0]?.string }.filter { !$0.isEmpty }

@@ -1,7 +1,7 @@
 public import Base
 import JSON
 
-/// What Keelson's CNI plugin stores for one attachment, so that DEL and GC can undo ADD.
+/// The state that Keelson's CNI plugin stores for one attachment, so that DEL and GC can undo ADD.
 public struct CNIRecord: Equatable, Sendable {
   public let attachment: CNIRequest.Attachment
   /// The host's end of the container's veth pair.

@@ -1,6 +1,6 @@
 public import Base
 
-/// The addresses that a node has for one family.
+/// A node's address ranges for one IP family.
 public struct FamilyNetwork: Hashable, Sendable {
   /// The addresses of this node's pods.
   public var podRange: IPRange

@@ -1,11 +1,11 @@
 public import Base
 
 extension IPRange {
-  /// Lists each address that a pod may have once, going round from the one after `last`. So an
-  /// address that was given back rests as long as possible, while clients may still remember it.
+  /// Returns each usable pod address once, in round-robin order after `last`. So a released address
+  /// is reused as late as possible, because clients may still have it cached.
   ///
-  /// The first two and the last are left out: by custom they are network, router and broadcast. Of
-  /// a vast range only the first 2^24 addresses are used.
+  /// The first two addresses and the last are omitted, which by convention are the network, router
+  /// and broadcast addresses. At most the first 2^24 addresses of a range are used.
   public func podAddresses(after last: IPAddress?) -> some Collection<IPAddress> {
     let count = max(1 << min(Int(family.addressBits - prefixLength), 24) - 3, 0)
     let lowest = first.advanced(by: 2)

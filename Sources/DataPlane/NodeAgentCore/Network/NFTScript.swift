@@ -3,7 +3,7 @@ public import Base
 /// Scripts for `nft -f`. Each is one transaction, and works whether or not the table exists.
 public enum NFTScript {
   public static func removing(_ table: String, _ family: IPFamily) -> String {
-    // Adding a table that exists is no error, but deleting one that does not is.
+    // Adding an existing table is not an error, but deleting a missing one is.
     "add table \(family.nftName) \(table)\ndelete table \(family.nftName) \(table)\n"
   }
 
@@ -13,6 +13,6 @@ public enum NFTScript {
 }
 
 extension IPFamily {
-  /// `nft` calls the family's tables and headers so.
+  /// The name that `nft` uses for the family's tables and headers.
   var nftName: String { self == .v4 ? "ip" : "ip6" }
 }

@@ -1,8 +1,8 @@
 public import Base
 import JSON
 
-/// The network's answer for one pod, in the form of a CNI result (CNI specification 1.1, section
-/// 5). The node's own routing answers in the same form.
+/// The result of connecting one pod, in the format of a CNI result (CNI specification 1.1, section
+/// 5). The built-in network uses the same format.
 public struct NetworkResult: Equatable, Sendable {
   let json: JSONValue
 

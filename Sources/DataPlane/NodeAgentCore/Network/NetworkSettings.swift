@@ -1,35 +1,36 @@
 public import Base
 public import NodeNetworkCore
 
-/// How a node connects its pods and what it tells them about names.
+/// A node's pod network and DNS settings.
 public struct NetworkSettings: Hashable, Sendable {
   /// The addresses of this node's pods.
   public var podRange = IPv4Range(Self.defaultClusterRange.first, prefixLength: 24)
-  /// The addresses of all nodes' pods. Traffic to them keeps its sender's address.
+  /// The addresses of all nodes' pods. Traffic to them is not masqueraded.
   public var clusterRange = Self.defaultClusterRange
-  /// The addresses of Services: 10.96.0.0/16 unless the cluster has others.
+  /// The addresses of Services. The default is 10.96.0.0/16.
   public var serviceRange = IPv4Range(IPv4Address(bits: 0x0A60_0000), prefixLength: 16)
-  /// Further networks that have routes to the pods, and so may see the pods' own addresses.
+  /// Additional networks that have routes to the pods, so traffic to them is not masqueraded.
   public var unmasqueradedRanges: [IPRange] = []
   /// The address at which other nodes reach this one.
   public var nodeAddress: IPv4Address?
-  /// The same addresses for IPv6; nil unless the node has both families.
+  /// The corresponding IPv6 ranges; nil unless the node is dual-stack.
   public var ipv6: FamilyNetwork?
   public var overlay = OverlayMode.hostRoutes
   /// The MTU of new pods; nil to derive it from the host's routes.
   public var podMTU: UInt32?
-  /// It is false where nobody wants network policies, or a CNI plugin enforces them.
+  /// False if network policies are disabled, or enforced by a CNI plugin.
   public var enforcesPolicies = true
-  /// The folder whose first CNI configuration connects the pods; nil for Keelson's own routes.
+  /// The directory whose first CNI configuration connects the pods; nil for the built-in network.
   public var cniConfigurationDirectory: String?
-  /// The folders in which CNI plugins are looked for, in this order.
+  /// The directories that are searched for CNI plugins, in order.
   public var cniProgramDirectories = ["/opt/cni/bin", "/usr/lib/cni"]
-  /// The addresses of the cluster's name servers. Without any, pods ask those of the host.
+  /// The addresses of the cluster's DNS servers. If empty, pods use those of the host.
   public var clusterDNS: [String] = []
   public var clusterDomain = "cluster.local"
   /// The resolv.conf that pods inherit: nil for the host's, empty for none.
   public var resolverFile: String?
-  /// Sysctls that pods may set beside the safe ones, each a name or a prefix followed by `*`.
+  /// The sysctls that pods may set in addition to the safe ones. Each is a name, or a prefix
+  /// followed by `*`.
   public var allowedUnsafeSysctls: [String] = []
 
   /// 10.244.0.0/16.
@@ -46,7 +47,7 @@ public struct NetworkSettings: Hashable, Sendable {
     return [ipv4, ipv6].compactMap(\.self)
   }
 
-  /// Says why this node does not admit a pod, in the kubelet's words; nil if it does.
+  /// Returns the kubelet's reason if the node rejects a pod because of its sysctls, or else nil.
   public func admissionFailure(of spec: SandboxSpec) -> PodFailure? {
     for sysctl in spec.sysctls {
       guard let violation = sysctl.violation(in: spec, allowing: allowedUnsafeSysctls) else {

@@ -2,15 +2,15 @@ public import Base
 import JSON
 import NodeNetworkCore
 
-/// The route and the nftables table that a node keeps on its host for one range of pods.
+/// The route and the nftables table that a node maintains on its host for one pod range.
 ///
-/// Several nodes may share a host and even a range, so both carry a tag that is this node's alone.
+/// Several nodes may share a host and even a range, so both have a tag that is unique to this node.
 public struct NodeRouting: Hashable, Sendable {
   public let range: IPRange
   private let tag: UInt32
 
   private static let format = "keelson.node-routing/1"
-  /// No policy knows a pod by its link-local address, so that serves only to find neighbours.
+  /// Policies do not match link-local addresses, so those are allowed only for neighbor discovery.
   private static let linkLocalGuard = """
     icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } ip6 saddr fe80::/10 accept
       ip6 saddr fe80::/10 drop
@@ -27,11 +27,11 @@ public struct NodeRouting: Hashable, Sendable {
   /// that any other route to the range wins.
   public var metric: UInt32 { 1 << 30 | tag >> 2 }
 
-  /// Writes the table for `nft -f`.
+  /// Returns the `nft -f` script for the table.
   ///
-  /// A pod may send only under its own address, and never to the host's loopback, which a host port
-  /// makes routable on the pod's link. Traffic that leaves the cluster takes the host's address,
-  /// and a random port: two pods that raced for the same port would lose a packet.
+  /// A pod may send only from its own address, and never to the host's loopback addresses, which a
+  /// host port makes routable on the pod's link. Traffic that leaves the cluster is masqueraded
+  /// with a random port, because two pods that raced for the same port would lose a packet.
   public func rules(_ settings: NetworkSettings) -> String {
     let pods = "\"\(PodLink.namePrefix)*\""
     let (family, ip) = (range.family, range.family.nftName)

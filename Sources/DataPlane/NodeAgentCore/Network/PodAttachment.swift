@@ -1,13 +1,13 @@
 public import Base
 import JSON
 
-/// The record of how a pod is joined to the network. It is written before the first change to the
-/// host and holds all that undoing needs, whatever the node's settings are by then.
+/// The record of how a pod is connected to the network. It is written before the host is changed,
+/// and contains everything needed to undo the changes, even if the node's settings change later.
 public struct PodAttachment: Equatable, Sendable {
   public let pod: PodName
   public let sandboxID: String
   public let ports: [PortMapping]
-  /// Nil where the node routes by itself.
+  /// Nil if the node uses the built-in network.
   public let chain: CNIChain?
 
   private static let format = "keelson.pod-attachment/1"

@@ -1,6 +1,6 @@
 public import Base
 
-/// The veth pair that joins one pod to its host, and the host ports that lead through it.
+/// The veth pair that connects one pod to its host, and the pod's host ports.
 ///
 ///     pod   eth0      10.244.0.2/32     default via 169.254.1.1
 ///     host  vethkp…   169.254.1.1/32    10.244.0.2 dev vethkp…
@@ -14,10 +14,10 @@ public struct PodLink: Equatable, Sendable {
   public let ports: [PortMapping]
 
   public static let defaultPodInterface = "eth0"
-  /// The host's end has a stated address, because udev would replace a random one a moment later,
-  /// when the pod may have learnt it already.
+  /// The host's end has a fixed MAC address, because udev would replace a random one shortly
+  /// afterwards, when the pod may already have cached it.
   public static let gatewayHardwareAddress: [UInt8] = [0x02, 0x00, 0xA9, 0xFE, 0x01, 0x01]
-  /// DHCP clients and monitors are commonly told to leave `veth*` alone.
+  /// DHCP clients and monitors are commonly configured to ignore `veth*`.
   public static let namePrefix = "vethkp"
   private static let nameLengthMax = 15
 
@@ -55,11 +55,11 @@ public struct PodLink: Equatable, Sendable {
     ports.contains { $0.hostAddress.isEmpty || IPv4Address($0.hostAddress)?.isLoopback == true }
   }
 
-  /// Writes the table for `nft -f`.
+  /// Returns the `nft -f` script for the pod's host ports.
   ///
-  /// A packet for 127.0.0.1 counts only if the host sent it. Clients keep their addresses, except
-  /// the two that the pod would answer without the host: a loopback address, and its own. Under
-  /// IPVS the addresses of Services count as the host's, but they have no host ports.
+  /// A packet for 127.0.0.1 is forwarded only if the host sent it. Source addresses are preserved,
+  /// except the two for which the pod's reply would bypass the host: a loopback address, and its
+  /// own. Under IPVS, Service addresses are local to the host, but they have no host ports.
   public func portRules(podAddress: IPAddress, serviceRange: IPRange) -> String {
     let (family, ip) = (podAddress.family, podAddress.family.nftName)
     let translations = ports.compactMap { port in
@@ -104,7 +104,8 @@ public struct PodLink: Equatable, Sendable {
   private static func match(_ port: PortMapping, _ family: IPFamily) -> String? {
     let match = "\(port.transport.rawValue) dport \(port.hostPort)"
     if port.hostAddress.isEmpty { return match }
-    // The API server does not check this text, so it never reaches nft as it was written.
+    // The API server does not validate this string, so it is parsed and never passed to nft
+    // verbatim.
     guard let address = IPAddress(port.hostAddress), address.family == family else { return nil }
     return address.bits == 0 ? match : "\(family.nftName) daddr \(address) \(match)"
   }

@@ -1,6 +1,6 @@
 import JSON
 
-/// A port of the node that leads to a port of a pod (core/v1 ContainerPort with a `hostPort`).
+/// A node port that is forwarded to a pod's port (core/v1 ContainerPort with a `hostPort`).
 public struct PortMapping: Hashable, Sendable {
   public var transport: Transport
   /// Empty for all addresses of the host.
@@ -25,7 +25,7 @@ public struct PortMapping: Hashable, Sendable {
 }
 
 extension PortMapping {
-  /// Reads the host ports of containers and sidecars: the ones that the scheduler has reserved.
+  /// Reads the host ports of regular containers and sidecars, which the scheduler has reserved.
   static func all(in spec: PodReader) throws(PodError) -> [PortMapping] {
     var containers = try spec["containers"].list()
     for container in try spec["initContainers"].list()
@@ -58,7 +58,7 @@ extension PortMapping {
 }
 
 extension PortMapping {
-  /// The mapping as CNI's `portMappings` capability spells it.
+  /// The mapping in the format of CNI's `portMappings` capability.
   var json: JSONValue {
     [
       "protocol": .string(transport.rawValue), "hostIP": .string(hostAddress),

@@ -6,7 +6,7 @@ import Objects
 /// namespace on one node, so any pod can choose any address.
 public struct PrivateAddress: Hashable, Sendable {
   public let subnet: IPRange
-  /// Nil if any free address will do.
+  /// The requested address, or nil for any free one.
   public let fixed: IPAddress?
   let reserved: Set<IPAddress>
 

@@ -2,8 +2,8 @@ import Base
 import ImageStoreCore
 public import JSON
 
-/// Decides a container's config.json (OCI runtime specification 1.0.2) from what the pod asks for
-/// and what was found on the host.
+/// Computes a container's config.json (OCI runtime specification 1.0.2) from the pod's spec and the
+/// host's properties.
 public struct BundlePlan: Sendable {
   private let spec: ContainerSpec
   private let container: OCIContainer
@@ -17,7 +17,7 @@ public struct BundlePlan: Sendable {
   public var devices: [ContainerHost.Device] = []
   /// The mounts that were prepared for `imageVolumes`.
   public var imageMounts: [BindMount] = []
-  /// The file of a process namespace to join; nil for a new one, or for the host's.
+  /// The path of a PID namespace to join; nil for a new one, or for the host's.
   public var processNamespace: String?
 
   private static let defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -30,8 +30,8 @@ public struct BundlePlan: Sendable {
     self.host = host
   }
 
-  /// The image's `VOLUME` paths that need a mount: those that are in none of the pod's `volumes`.
-  /// The root and the kernel's directories are left out. Parents come first.
+  /// The image's `VOLUME` paths that need a mount, because none of the pod's `volumes` covers them.
+  /// The root and the kernel's directories are omitted. Parents come first.
   public var imageVolumes: [String] {
     let paths = container.image.volumes.compactMap { path -> String? in
       let parts = VolumePath.parts(path)
@@ -43,7 +43,8 @@ public struct BundlePlan: Sendable {
     return Set(paths.map { ExactString($0) }).sorted().map(\.string)
   }
 
-  /// Throws where the image lacks its user, or the host what the container must be confined by.
+  /// Returns the process settings. Throws if the user is not in the image, or if the host cannot
+  /// enforce the container's confinement.
   public func process() throws(HostFailure) -> ContainerProcess {
     let security = container.security
     var user = try accounts.user(for: security, imageUser: container.image.user)
@@ -88,7 +89,8 @@ public struct BundlePlan: Sendable {
       hasUserNamespace: sandbox.users != nil, addedGroups: added)
   }
 
-  /// The whole document. It names no host name, which would rename the pod's shared one.
+  /// Returns the complete config.json. It sets no host name, which would change the pod's shared
+  /// one.
   public func configuration(_ process: ContainerProcess, root: String, cgroup: String) -> JSONValue
   {
     let security = container.security
@@ -99,7 +101,7 @@ public struct BundlePlan: Sendable {
     }
     var resources = CgroupValues(container.resources)
       .members(host.cgroups, hasSwapAccounting: host.hasSwapAccounting)
-    // The runtime itself allows /dev/null and the few others that every program expects.
+    // The runtime itself allows /dev/null and the other standard devices.
     resources["devices"] = .array(
       [["allow": .bool(security.isPrivileged), "access": "rwm"]]
         + (security.isPrivileged ? [] : devices.map(\.rule)))
@@ -123,8 +125,8 @@ public struct BundlePlan: Sendable {
     ])
   }
 
-  /// A namespace with a path is joined, one without is made, and one that is left out is the
-  /// host's.
+  /// A namespace with a path is joined, one without is created, and an omitted one is shared with
+  /// the host.
   private var namespaces: JSONValue {
     let shared = [
       ("user", sandbox.users?.path), ("network", sandbox.network), ("ipc", sandbox.ipc),

@@ -1,10 +1,10 @@
 import Base
 
-/// A set of Linux capabilities, capabilities(7). Bit n stands for the capability of number n.
+/// A set of Linux capabilities; see capabilities(7). Bit n represents capability number n.
 public struct Capabilities: OptionSet, Hashable, Sendable {
   public let rawValue: UInt64
 
-  /// In the order of their numbers.
+  /// The capability names, in numerical order.
   private static let allNames = """
     CHOWN DAC_OVERRIDE DAC_READ_SEARCH FOWNER FSETID KILL SETGID SETUID SETPCAP LINUX_IMMUTABLE \
     NET_BIND_SERVICE NET_BROADCAST NET_ADMIN NET_RAW IPC_LOCK IPC_OWNER SYS_MODULE SYS_RAWIO \
@@ -15,7 +15,7 @@ public struct Capabilities: OptionSet, Hashable, Sendable {
 
   static let all = Capabilities(rawValue: (1 << UInt64(allNames.count)) - 1)
 
-  /// A container has these unless it asks otherwise, as under Docker and containerd.
+  /// The default capabilities of a container, as in Docker and containerd.
   static let containerDefault = Capabilities(names: [
     "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "SETGID", "SETUID", "SETPCAP",
     "NET_BIND_SERVICE", "NET_RAW", "SYS_CHROOT", "MKNOD", "AUDIT_WRITE", "SETFCAP",
@@ -25,7 +25,7 @@ public struct Capabilities: OptionSet, Hashable, Sendable {
     self.rawValue = rawValue
   }
 
-  /// Takes `NET_ADMIN` or `CAP_NET_ADMIN`, in either case; nil for an unknown name.
+  /// Parses `NET_ADMIN` or `CAP_NET_ADMIN`, case-insensitively. Returns nil for an unknown name.
   init?(name: String) {
     let name = name.uppercased()
     guard let number = Self.allNames.firstIndex(of: name.hasPrefix("CAP_") ? name : "CAP_" + name)
@@ -33,12 +33,12 @@ public struct Capabilities: OptionSet, Hashable, Sendable {
     rawValue = 1 << UInt64(number)
   }
 
-  /// Leaves unknown names out.
+  /// Ignores unknown names.
   init(names: [String]) {
     self.init(names.compactMap(Capabilities.init(name:)))
   }
 
-  /// The names as the OCI runtime specification spells them.
+  /// The names in the format of the OCI runtime specification.
   var names: [String] {
     Self.allNames.indices.filter { rawValue >> UInt64($0) & 1 == 1 }.map { Self.allNames[$0] }
   }

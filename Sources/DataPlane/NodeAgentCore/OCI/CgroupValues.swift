@@ -1,26 +1,25 @@
 import JSON
 
-/// The two interfaces of the kernel's control groups. A hybrid host has its controllers in the
-/// first.
+/// The version of the kernel's cgroup interface. A hybrid host has its controllers in v1.
 public enum CgroupVersion: Hashable, Sendable {
   case v1
   case v2
 }
 
-/// Requests and limits in the kernel's units, converted as the kubelet converts them.
+/// Requests and limits in the kernel's units, converted as in the kubelet.
 public struct CgroupValues: Equatable, Sendable {
-  /// 1024 for each core that is requested.
+  /// The CPU shares: 1024 for each requested core.
   var shares: Int64
-  /// Processor time in each period; nil for no limit.
+  /// The CPU time in each period; nil for no limit.
   var quotaMicroseconds: Int64?
   public private(set) var memoryBytes: Int64?
 
   static let periodMicroseconds: Int64 = 100_000
-  /// The bounds within which the kernel takes them.
+  /// The ranges that the kernel accepts.
   private static let sharesRange: ClosedRange<Int64> = 2...262_144
   private static let quotaRange: ClosedRange<Int64> = 1000...(1 << 44) - 1
 
-  /// A text for one file of a control group.
+  /// The value for one cgroup file.
   public struct Setting: Equatable, Sendable {
     public let file: String
     public let text: String
@@ -48,16 +47,16 @@ public struct CgroupValues: Equatable, Sendable {
     memoryBytes = resources.limits.memoryBytes
   }
 
-  /// Takes the limits that a group has now from the texts of its `quotaFile` and `memoryFile`.
+  /// Parses a cgroup's current limits from the contents of its `quotaFile` and `memoryFile`.
   public init(quota: String, memory: String) {
-    // Both `max` and -1 stand for no limit.
+    // Both `max` and -1 mean no limit.
     func limit(_ text: String) -> Int64? { Int64(text.prefix { $0.isNumber }) }
     shares = Self.sharesRange.lowerBound
     quotaMicroseconds = limit(quota)
     memoryBytes = limit(memory)
   }
 
-  /// These values with each limit raised to the other's, where that is higher.
+  /// Returns these values with each limit raised to the other's, if that is higher.
   public func widened(to other: CgroupValues) -> CgroupValues {
     func wider(_ one: Int64?, _ other: Int64?) -> Int64? {
       guard let one, let other else { return nil }
@@ -69,15 +68,16 @@ public struct CgroupValues: Equatable, Sendable {
     return values
   }
 
-  /// The settings of the limits that there are, without shares or swap: a process of the host gets
-  /// no more.
+  /// Returns only the settings for the specified limits, without shares or swap, as used for host
+  /// processes.
   public func limitSettings(_ version: CgroupVersion) -> [Setting] {
     (memoryBytes == nil ? [] : [memory(version)])
       + (quotaMicroseconds == nil ? [] : [quota(version)])
   }
 
-  /// All settings, in an order that the kernel accepts for a group whose memory limit is now
-  /// `oldMemoryBytes`. Memory comes first: it alone can be refused, and then nothing has changed.
+  /// Returns all settings, in an order that the kernel accepts for a cgroup whose memory limit is
+  /// `oldMemoryBytes`. Memory comes first, because only it can be rejected, and then nothing has
+  /// changed.
   public func settings(
     _ version: CgroupVersion, hasSwapAccounting: Bool, oldMemoryBytes: Int64? = nil
   ) -> [Setting] {
@@ -85,7 +85,7 @@ public struct CgroupValues: Equatable, Sendable {
     switch version {
     case .v1:
       if hasSwapAccounting { settings.append(Setting(version.swapFile, "\(memoryBytes ?? -1)")) }
-      // The limit of memory and swap together may never be below that of memory alone.
+      // The limit for memory plus swap must never be below the memory limit.
       if memoryBytes ?? .max > oldMemoryBytes ?? .max { settings.reverse() }
     case .v2:
       if hasSwapAccounting { settings.append(Setting(version.swapFile, "0")) }
@@ -97,7 +97,7 @@ public struct CgroupValues: Equatable, Sendable {
   func weight(_ version: CgroupVersion) -> Setting {
     switch version {
     case .v1: Setting("cpu.shares", "\(shares)")
-    // The range of shares, mapped onto that of weights, 1...10000.
+    // Maps the range of shares to the range of weights, 1...10000.
     case .v2: Setting("cpu.weight", "\(1 + (shares - 2) * 9999 / 262_142)")
     }
   }
@@ -119,7 +119,7 @@ public struct CgroupValues: Equatable, Sendable {
       for setting in settings(.v2, hasSwapAccounting: hasSwapAccounting) {
         files[setting.file] = .string(setting.text)
       }
-      // All processes of a container are killed together, as under the kubelet.
+      // All processes of a container are OOM-killed together, as in the kubelet.
       files["memory.oom.group"] = "1"
       members["unified"] = .object(files)
     }
@@ -130,18 +130,18 @@ public struct CgroupValues: Equatable, Sendable {
     Setting(version.memoryFile, version.text(ofLimit: memoryBytes))
   }
 
-  /// The period is left as the kernel sets it.
+  /// The period keeps the kernel's default.
   private func quota(_ version: CgroupVersion) -> Setting {
     Setting(version.quotaFile, version.text(ofLimit: quotaMicroseconds))
   }
 }
 
-/// The names of a group's files. Each begins with its controller's name, if it has one.
+/// The names of a cgroup's files. Each starts with its controller's name, if it has one.
 extension CgroupVersion {
   public var memoryFile: String { self == .v1 ? "memory.limit_in_bytes" : "memory.max" }
   public var swapFile: String { self == .v1 ? "memory.memsw.limit_in_bytes" : "memory.swap.max" }
   public var quotaFile: String { self == .v1 ? "cpu.cfs_quota_us" : "cpu.max" }
-  /// Has a line `oom_kill N`.
+  /// The file that contains the line `oom_kill N`.
   public var oomKillsFile: String { self == .v1 ? "memory.oom_control" : "memory.events" }
   public var threadsFile: String { self == .v1 ? "tasks" : "cgroup.threads" }
 

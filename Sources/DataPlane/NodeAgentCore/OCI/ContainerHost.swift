@@ -1,13 +1,13 @@
 import JSON
 
-/// The facts about a host that a container's walls depend on.
+/// The host properties that a container's isolation depends on.
 public struct ContainerHost: Sendable {
-  /// The processor's kind as Go and seccomp profiles name it, such as `amd64`.
+  /// The CPU architecture as named by Go and seccomp profiles, such as `amd64`.
   var architecture: String
   var memoryBytes: Int64
-  /// The capabilities that the starting process can hand on.
+  /// The capabilities that the parent process can grant.
   public var capabilities = Capabilities.all
-  /// The starting process's `oom_score_adj`. Going below it takes CAP_SYS_RESOURCE.
+  /// The parent process's `oom_score_adj`. A lower value requires CAP_SYS_RESOURCE.
   public var ownOOMScore = 0
   public var cgroups = CgroupVersion.v2
   public var hasSwapAccounting = true
@@ -15,7 +15,7 @@ public struct ContainerHost: Sendable {
   /// The devices under /dev, which a privileged container gets.
   public var devices: [Device] = []
 
-  /// A file that stands for a device.
+  /// A device file.
   public struct Device: Sendable {
     public let path: String
     let json: JSONValue
@@ -44,7 +44,7 @@ public struct ContainerHost: Sendable {
     self.memoryBytes = memoryBytes
   }
 
-  /// The `oom_score_adj` of a container, as far as this host can set it.
+  /// Returns the `oom_score_adj` of a container, limited to what this host can set.
   func oomScore(_ qosClass: PodResources.QoSClass, requestedBytes: Int64) -> Int {
     let score = qosClass.oomScore(thousandths: Int(requestedBytes / max(1, memoryBytes / 1000)))
     return capabilities.has("SYS_RESOURCE") ? score : max(score, ownOOMScore)

@@ -1,12 +1,12 @@
 import Base
 import JSON
 
-/// The file systems that are mounted onto a container's root, in their order.
+/// The file systems that are mounted on a container's root, in order.
 struct ContainerMounts {
   private let binds: [BindMount]
   private let isPrivileged: Bool
 
-  /// Files that tell too much of the host, hidden as under the kubelet.
+  /// The paths that reveal too much about the host, masked as in the kubelet.
   static let maskedPaths = [
     "/proc/acpi", "/proc/asound", "/proc/interrupts", "/proc/kcore", "/proc/keys",
     "/proc/latency_stats", "/proc/sched_debug", "/proc/scsi", "/proc/timer_list",
@@ -16,19 +16,19 @@ struct ContainerMounts {
     "/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys", "/proc/sysrq-trigger",
   ]
 
-  /// A volume takes the place of the sandbox's mount, or of the kernel's, at the same path.
+  /// A volume replaces a sandbox or kernel mount at the same path.
   init(volumes: [BindMount], ofImage: [BindMount], sandbox: Sandbox, security: ContainerSecurity) {
     var shared = sandbox.mounts.filter { mount in !volumes.contains { $0.isAt(mount.target) } }
     for index in shared.indices where security.isRootReadOnly {
       if shared[index].target.hasPrefix("/etc/") { shared[index].access = .readOnly }
     }
     var all = shared + volumes
-    // For `ro` runc mounts again without `nosuid` and the like, which a user namespace forbids.
+    // For `ro`, runc remounts without `nosuid` and similar flags, which a user namespace forbids.
     for index in all.indices where sandbox.users != nil && all[index].access == .readOnly {
       all[index].access = .recursivelyReadOnly
     }
-    // A mount that came after one below it would hide that one. The image's come first, so that
-    // they cannot hide a volume of the pod through a symbolic link.
+    // Parents are mounted first, or they would hide the mounts below them. The image's mounts come
+    // first, so that they cannot hide a pod's volume through a symbolic link.
     binds =
       ofImage + all.sorted { pathComponents($0.target).count < pathComponents($1.target).count }
     isPrivileged = security.isPrivileged
@@ -72,7 +72,7 @@ struct ContainerMounts {
 }
 
 extension BindMount {
-  /// Whether a path of the container is this mount's own or lies below it.
+  /// Whether a container path is this mount's target or below it.
   func covers(_ path: String) -> Bool { pathComponents(path).starts(with: pathComponents(target)) }
 
   fileprivate func isAt(_ path: String) -> Bool { pathComponents(path) == pathComponents(target) }
@@ -97,7 +97,7 @@ extension BindMount.Propagation {
 }
 
 private func pathComponents(_ path: String) -> [ExactString] {
-  // Each mount is compared with each other one, and splitting by characters is slow.
+  // Splits bytes, not characters, for speed: each mount is compared with every other.
   path.utf8.split(separator: UInt8(ascii: "/")).map { ExactString(String(Substring($0))) }.filter {
     $0 != "."
   }

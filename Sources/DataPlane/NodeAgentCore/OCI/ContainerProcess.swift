@@ -1,11 +1,11 @@
 public import Base
 public import JSON
 
-/// Everything that the processes of one container have in common. It is kept beside config.json, so
-/// that a later command runs exactly as the first process did.
+/// The settings that all processes of one container share. They are stored next to config.json, so
+/// that an exec command runs exactly like the main process.
 public struct ContainerProcess: Equatable, Sendable {
   public var user: ContainerUser
-  /// Each variable is written `NAME=value`.
+  /// The environment variables, each as `NAME=value`.
   public var environment: [String]
   public var directory: String
   public var capabilities: Capabilities
@@ -17,17 +17,17 @@ public struct ContainerProcess: Equatable, Sendable {
   /// The groups that the pod adds to those of any user.
   var addedGroups: [UInt32] = []
 
-  /// With one of these a container could look into a process that is on its way in.
+  /// With one of these, a container could inspect a process that is entering it.
   private static let introspectionCapabilities = Capabilities(names: [
     "SYS_ADMIN", "SYS_PTRACE", "PERFMON", "CHECKPOINT_RESTORE",
   ])
 
-  /// Whether a command may join the container without the runtime, and be confined no less.
+  /// Whether a command may enter the container without the runtime and still be fully confined.
   public var allowsDirectEntry: Bool {
     capabilities.isDisjoint(with: Self.introspectionCapabilities)
   }
 
-  /// The paths in the container that a command's name may stand for, in order.
+  /// Returns the paths in the container to try for a program name, in order.
   public func candidates(for program: String) -> [String] {
     // A name above NAME_MAX is in no directory, and would be copied for each entry of PATH.
     if program.contains(byte: "/") || program.utf8.count > 255 { return [program] }
@@ -54,7 +54,7 @@ public struct ContainerProcess: Equatable, Sendable {
   private var groups: JSONValue { .array(user.groups.map { .integer($0) }) }
 }
 
-// MARK: - As a file
+// MARK: - State file encoding
 
 extension ContainerProcess {
   private static let format = "keelson.container-process/1"

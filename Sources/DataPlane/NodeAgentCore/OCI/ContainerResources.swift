@@ -1,6 +1,6 @@
 import JSON
 
-/// The guarantees and limits of one container, or of a pod as a whole.
+/// The requests and limits of one container, or of a whole pod.
 public struct ContainerResources: Hashable, Sendable {
   public var requests = ResourceLimits()
   public var limits = ResourceLimits()
@@ -8,7 +8,7 @@ public struct ContainerResources: Hashable, Sendable {
   public init() {}
 }
 
-/// The resources of the control group that holds all containers of a pod.
+/// The resources of the cgroup that contains all containers of a pod.
 public struct PodResources: Hashable, Sendable {
   public var qosClass = QoSClass.bestEffort
   public var total = ContainerResources()
@@ -23,7 +23,7 @@ public struct PodResources: Hashable, Sendable {
   public init() {}
 }
 
-// MARK: - In a pod's orders and record
+// MARK: - State file encoding
 
 extension ContainerResources {
   var json: JSONValue {

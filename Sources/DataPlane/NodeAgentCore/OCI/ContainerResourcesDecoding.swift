@@ -23,8 +23,8 @@ extension ContainerResources {
 }
 
 extension PodResources {
-  /// Sums a pod's containers up as the kubelet does. `spec.resources` takes the place of the sum,
-  /// and `spec.overhead` is added to either.
+  /// Sums the resources of a pod's containers, as in the kubelet. `spec.resources` replaces the
+  /// sum, and `spec.overhead` is added to either.
   init(_ spec: PodReader) throws(PodError) {
     let containers = try ContainersInStartOrder(spec)
     let podLevel = try ContainerResources(spec)
@@ -51,7 +51,7 @@ extension PodResources {
 /// The limits and the memory request that each container inherits from `spec.resources`.
 struct PodResourceShare {
   let limits: ResourceLimits
-  /// An equal part of the memory that the pod requests and its containers do not.
+  /// An equal share of the memory that the pod requests beyond its containers' requests.
   let memoryBytes: Int64
 
   init(_ spec: PodReader) throws(PodError) {
@@ -65,9 +65,9 @@ struct PodResourceShare {
   }
 }
 
-/// A pod's containers in the order of their starts.
+/// A pod's containers in the order in which they start.
 private struct ContainersInStartOrder {
-  /// `stays`: it goes on while later ones start.
+  /// `stays` is true if the container keeps running while later ones start.
   private(set) var all: [(resources: ContainerResources, stays: Bool)] = []
 
   init(_ spec: PodReader) throws(PodError) {
@@ -79,7 +79,7 @@ private struct ContainersInStartOrder {
     }
   }
 
-  /// The most that they take at one time; nil where one of them has no such amount.
+  /// Returns the peak of their combined amount, or nil if one of them has no such amount.
   func peak(of amount: (ContainerResources) -> Int64?) -> Int64? {
     var runningTotal: Int64 = 0
     var peak: Int64?
@@ -92,7 +92,7 @@ private struct ContainersInStartOrder {
   }
 }
 
-/// Stops at the largest number.
+/// Adds two numbers, saturating at the maximum.
 private func sum(_ left: Int64, _ right: Int64) -> Int64 {
   let (sum, overflow) = left.addingReportingOverflow(right)
   return overflow ? .max : sum

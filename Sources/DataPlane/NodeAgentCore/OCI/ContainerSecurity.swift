@@ -3,19 +3,19 @@ import JSON
 /// A container's `securityContext`, merged with its pod's.
 public struct ContainerSecurity: Hashable, Sendable {
   public var isPrivileged = false
-  /// Nil leaves the choice to the image.
+  /// If nil, the image's user applies.
   var user: UInt32?
   var group: UInt32?
   /// `fsGroup` and `supplementalGroups`.
   var otherGroups: [UInt32] = []
-  /// The user also joins the groups in which the image's /etc/group lists it.
+  /// Whether the user also gets the groups that list it in the image's /etc/group.
   var mergesImageGroups = true
   var runsAsNonRoot = false
-  /// The capabilities that it asks for; it gets those that the host has too.
+  /// The requested capabilities. The container gets only those that the host has too.
   var capabilities = Capabilities.containerDefault
   var forbidsNewPrivileges = false
   public var isRootReadOnly = false
-  /// The files of /proc and /sys that tell of the host, or change it, are hidden or read-only.
+  /// Whether the files in /proc and /sys that expose or change the host are masked or read-only.
   var masksKernelFiles = true
   public var seccomp = Profile.unconfined
   var appArmor = Profile.unconfined
@@ -31,8 +31,7 @@ public struct ContainerSecurity: Hashable, Sendable {
 
   public init() {}
 
-  /// The reason why `runAsNonRoot` forbids a start with an image of this user, as the kubelet words
-  /// it; nil where it does not.
+  /// Returns the kubelet's message if `runAsNonRoot` forbids an image with this user, or else nil.
   func nonRootViolation(imageUser: String) -> String? {
     guard runsAsNonRoot else { return nil }
     if let user { return user == 0 ? "container's runAsUser breaks non-root policy" : nil }
@@ -45,7 +44,7 @@ public struct ContainerSecurity: Hashable, Sendable {
   }
 }
 
-// MARK: - In a pod's orders
+// MARK: - State file encoding
 
 extension ContainerSecurity {
   var json: JSONValue {

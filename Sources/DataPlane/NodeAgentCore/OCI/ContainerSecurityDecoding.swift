@@ -2,8 +2,8 @@ import JSON
 import Objects
 
 extension ContainerSecurity {
-  /// Fields of both contexts, of which the container's counts. `windowsOptions` mean nothing on
-  /// Linux by their definition.
+  /// The fields of both security contexts; the container's value takes precedence. `windowsOptions`
+  /// has no effect on Linux by definition.
   private static let sharedFields: Set<String> = [
     "appArmorProfile", "runAsGroup", "runAsNonRoot", "runAsUser", "seLinuxOptions",
     "seccompProfile", "windowsOptions",
@@ -12,14 +12,13 @@ extension ContainerSecurity {
     "allowPrivilegeEscalation", "capabilities", "privileged", "procMount",
     "readOnlyRootFilesystem",
   ])
-  /// The sandbox sees to `sysctls`; the two change policies are about volumes.
+  /// The sandbox handles `sysctls`, and the two change policies apply to volumes.
   private static let podFields = sharedFields.union([
     "fsGroup", "fsGroupChangePolicy", "seLinuxChangePolicy", "supplementalGroups",
     "supplementalGroupsPolicy", "sysctls",
   ])
 
-  /// Reads core/v1 SecurityContext and PodSecurityContext, and refuses fields that it does not
-  /// know.
+  /// Reads core/v1 SecurityContext and PodSecurityContext, and rejects unknown fields.
   init(_ container: PodReader, pod spec: PodReader) throws(PodError) {
     let (own, pod) = (container["securityContext"], spec["securityContext"])
     let unknown =
@@ -39,7 +38,7 @@ extension ContainerSecurity {
     isRootReadOnly = try own["readOnlyRootFilesystem"].ifPresent?.bool() ?? false
     isPrivileged = try own["privileged"].ifPresent?.bool() ?? false
     if isPrivileged {
-      // It overrides all that follows, except for an AppArmor profile that is given by name.
+      // Privileged mode overrides the following settings, except for a named AppArmor profile.
       if case .localhost(let name) = try effectiveField("appArmorProfile").profile() {
         appArmor = .localhost(name)
       }
@@ -94,7 +93,7 @@ extension PodReader {
     return UInt32(number)
   }
 
-  /// Whether a field with two choices has the usual one, as it has when it is absent.
+  /// Whether a field with two allowed values has the default one, or is absent.
   fileprivate func isDefault(
     _ name: String, _ defaultValue: String, over other: String
   ) throws(PodError) -> Bool {
@@ -105,7 +104,8 @@ extension PodReader {
     return choice == defaultValue
   }
 
-  /// `ALL` comes before single names, and dropping after adding, as under containerd.
+  /// As in containerd, `ALL` is applied before individual names, and `removeContainers` after
+  /// `add`.
   fileprivate func capabilities() throws(PodError) -> Capabilities {
     let (added, dropped) = (try capabilityList("add"), try capabilityList("drop"))
     let start: Capabilities = dropped.hasAll ? [] : added.hasAll ? .all : .containerDefault

@@ -4,12 +4,11 @@ import Base
 public struct ContainerUser: Equatable, Sendable {
   public var id: UInt32
   public var group: UInt32
-  /// All its groups in rising order, `group` among them.
+  /// All of the user's groups in ascending order, including `group`.
   public var groups: [UInt32]
 }
 
-/// The users and groups that an image knows, passwd(5) and group(5). Lines that cannot be read are
-/// passed over.
+/// The users and groups of an image, from passwd(5) and group(5). Invalid lines are skipped.
 public struct ImageAccounts: Sendable {
   private var users: [(name: Substring, id: UInt32, group: UInt32, home: Substring)] = []
   private var groups: [(name: Substring, id: UInt32, members: [Substring])] = []
@@ -25,13 +24,13 @@ public struct ImageAccounts: Sendable {
     }
   }
 
-  /// Finds the user that the security context names, or else the image does as `user[:group]`.
+  /// Resolves the user from the security context, or else from the image's `user[:group]`.
   func user(for security: ContainerSecurity, imageUser: String) throws(HostFailure) -> ContainerUser
   {
     let requested = security.user.map { "\($0)" } ?? imageUser
     let parts = requested.split(byte: ":", maxSplits: 1, omittingEmptySubsequences: false)
     let number = parts[0].isEmpty ? 0 : Self.number(parts[0])
-    // A name is never looked for where it is a number: an image could else make "1000" root.
+    // A numeric user is never looked up by name, or an image could map "1000" to root.
     let entry = users.first { number == nil ? $0.name == parts[0] : $0.id == number }
     guard let id = number ?? entry?.id else {
       throw HostFailure(
@@ -73,6 +72,6 @@ public struct ImageAccounts: Sendable {
     }
   }
 
-  /// Reads a number of 0...2^31-1. Higher ones include -1, which tells the kernel to keep root.
+  /// Parses a number in 0...2^31-1. Larger ones include -1, with which the process would stay root.
   static func number(_ text: Substring) -> UInt32? { Int32(text).flatMap(UInt32.init(exactly:)) }
 }

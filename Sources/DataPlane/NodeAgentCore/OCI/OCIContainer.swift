@@ -2,10 +2,10 @@ public import ImageStoreCore
 
 /// A container's image, security settings, mounts and resources.
 public struct OCIContainer: Hashable, Sendable {
-  /// The image as the pod names it.
+  /// The image as specified in the pod.
   public var imageName: String
   public var image: LocalImage
-  /// The `Sandbox.id` that it was ordered for: init containers run again in a new sandbox.
+  /// The `Sandbox.id` that the container belongs to. Init containers run again in a new sandbox.
   public var sandboxID = ""
   /// The OCI runtime, as an absolute path or as a name to find in PATH.
   public var runtime = RuntimeHandlers.runc
@@ -17,16 +17,17 @@ public struct OCIContainer: Hashable, Sendable {
   public var options = ContainerOptions()
   /// The limit in bytes for each size of huge pages.
   public var hugePages: [Int64: Int64] = [:]
-  /// The only part that may change while an attempt runs.
+  /// The only field that may change while an attempt runs.
   public var resources = ContainerResources()
-  /// Its part of the pod's own memory request, which counts for its OOM score.
+  /// The container's share of the pod-level memory request, which counts toward its OOM score.
   public var sharedMemoryBytes: Int64 = 0
   public var console = ContainerConsole()
-  /// The signal that asks it to end, by name or number; empty for SIGTERM.
+  /// The stop signal, by name or number; empty for SIGTERM.
   public var stopSignal = ""
-  /// The file in the container whose text becomes its exit's message; empty for none.
+  /// The file in the container that provides its termination message; empty for none.
   public var terminationMessagePath = ""
-  /// Whether the end of its log is that message where it failed and left the file empty.
+  /// Whether the end of the log is the termination message if the container fails and that file is
+  /// empty.
   public var fallsBackToLogs = false
   /// The container whose processes an ephemeral container sees; empty for none.
   public var target = ""
@@ -40,7 +41,7 @@ public struct OCIContainer: Hashable, Sendable {
 /// A container's `stdin`, `stdinOnce` and `tty`.
 public struct ContainerConsole: Hashable, Sendable {
   public var hasInput = false
-  /// The input ends when the first client that attached leaves.
+  /// Whether stdin is closed when the first attached client disconnects.
   public var closesInputOnce = false
   public var isTerminal = false
 

@@ -1,12 +1,13 @@
 public import Base
 import JSON
 
-/// A seccomp profile as a file has it: the OCI runtime specification's form, in which Docker and
-/// Podman also let a rule depend on the architecture and on the container's capabilities.
+/// A seccomp profile from a file. The format is that of the OCI runtime specification, with
+/// Docker's and Podman's extension that makes a rule depend on the architecture and on the
+/// container's capabilities.
 public struct SeccompProfile: Sendable {
   var members: JSONObject
 
-  /// `path` only serves the error's text.
+  /// `path` is used only in error messages.
   public init(_ bytes: Bytes, path: String) throws(HostFailure) {
     let value: JSONValue
     do {
@@ -14,15 +15,15 @@ public struct SeccompProfile: Sendable {
     } catch {
       throw HostFailure("the seccomp profile \(path) is not valid JSON: \(error)")
     }
-    // runc would take a profile without an action for no profile at all.
+    // runc would treat a profile without a default action as no profile.
     guard let members = value.object, members["defaultAction"]?.string?.isEmpty == false else {
       throw HostFailure("the seccomp profile \(path) has no defaultAction")
     }
     self.members = members
   }
 
-  /// The value of `linux.seccomp`. `archMap` is dropped, which leaves the native architecture
-  /// alone: compiling the filter for the others costs 20 ms at each start.
+  /// Returns the value of `linux.seccomp`. `archMap` is dropped, so only the native architecture
+  /// remains: compiling the filter for the others costs 20 ms for each start.
   func json(architecture: String, capabilities: Capabilities) -> JSONValue {
     var profile = members
     profile["archMap"] = .none

@@ -2,8 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// The node service of a registered CSI driver. It makes the requests of the CSI specification 1.x
-/// as the kubelet makes them.
+/// The node service of a registered CSI driver. It builds the same CSI 1.x requests as the kubelet.
 public struct CSIDriver: Hashable, Sendable {
   public let name: String
   /// The path of the driver's socket on the host.

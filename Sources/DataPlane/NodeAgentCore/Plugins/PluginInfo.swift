@@ -40,7 +40,7 @@ public struct PluginInfo: Equatable, Sendable {
     self.version = version
   }
 
-  /// Returns the call that tells a plugin the result of its registration.
+  /// Returns the call that notifies a plugin of the result of its registration.
   public static func notification(of failure: HostFailure?) -> PluginCall {
     PluginCall(
       method: "pluginregistration.Registration/NotifyRegistrationStatus",

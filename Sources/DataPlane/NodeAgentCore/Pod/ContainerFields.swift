@@ -1,7 +1,8 @@
 import JSON
 
-/// The fields of a pod that containers honour. Any other is refused by its name, also those that
-/// later versions of Kubernetes add. Each reader does the same for the fields below its own.
+/// The pod fields that the container runtime supports. Any other field is rejected by name,
+/// including those that later versions of Kubernetes add. Each decoder does the same for its nested
+/// fields.
 enum ContainerFields {
   private static let podFields = ProcessFields.podFields.union([
     "dnsConfig", "dnsPolicy", "hostAliases", "hostUsers", "hostnameOverride", "resourceClaims",

@@ -3,8 +3,8 @@ import ImageStoreCore
 import JSON
 import Objects
 
-/// A container as its pod describes it. The spec of each attempt is made of it again, with the
-/// image, the addresses, the ConfigMaps and the Secrets of that moment.
+/// A container as declared in its pod. Each attempt's spec is built from it, with the current
+/// image, addresses, ConfigMaps and Secrets.
 struct ContainerTemplate: Sendable {
   let name: String
   let imageName: String
@@ -16,10 +16,10 @@ struct ContainerTemplate: Sendable {
   private(set) var deviceCounts: [String: Int] = [:]
   private let reader: PodReader
 
-  /// This annotation of a pod takes the place of its images' `USER`.
+  /// The pod annotation that overrides the `USER` of its images.
   private static let userAnnotation = "keelson.dev/image-user"
 
-  /// The search path of an image that names none, as Docker and containerd have it.
+  /// The default PATH of an image, as in Docker and containerd.
   private static let searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
   init(_ reader: PodReader, share: PodResourceShare) throws(PodError) {
@@ -48,7 +48,8 @@ struct ContainerTemplate: Sendable {
     }
   }
 
-  /// Whether its `resizePolicy` wants a new attempt for the change from these resources to its own.
+  /// Whether the `resizePolicy` requires a restart to change from `old` to the container's
+  /// resources.
   func requiresRestart(toResizeFrom old: ContainerResources) -> Bool {
     container.resizePolicy.contains { policy in
       guard policy.restartPolicy == "RestartContainer" else { return false }
@@ -59,7 +60,8 @@ struct ContainerTemplate: Sendable {
     }
   }
 
-  /// Throws where the container asks for what it cannot have, or not yet.
+  /// Builds the spec for one attempt. Throws if a setting is unsupported, or refers to something
+  /// that does not exist yet.
   func spec(
     image: LocalImage, edits: ContainerEdits = ContainerEdits(), in setup: PodSetup,
     decodingContext: PodDecodingContext
@@ -75,7 +77,8 @@ struct ContainerTemplate: Sendable {
       try expansion.count(bytes: text.utf8.count, field: reader.path + ".image")
     }
     var image = image
-    // `runAsUser` takes no names. It still overrules this, and `runAsNonRoot` still judges it.
+    // `runAsUser` accepts no names. It still overrides this annotation, and `runAsNonRoot` still
+    // applies.
     image.user = fields.object.metadata.annotations[Self.userAnnotation] ?? image.user
     var oci = try container(image: image, pod: PodReader(fields.pod["spec"], path: "spec"))
     oci.runtime = try decodingContext.runtimeHandlers.program(
@@ -85,7 +88,8 @@ struct ContainerTemplate: Sendable {
     (oci.edits, oci.hugePages) = (edits, HugePages.limits(of: reader))
     oci.edits.append(ContainerEdits(deviceVolumesOf: reader.value, in: fields.pod))
     oci.options = try ContainerOptions(of: fields.pod)
-    // Kept files would escape the pod's storage limit, and have the owners of one user namespace.
+    // Persistent files would bypass the pod's storage limit, and be owned by the IDs of one user
+    // namespace.
     if setup.storage.hasTotalLimit || !setup.sandbox.usesHostUsers { oci.options.layerName = nil }
     try oci.security.resolveAppArmor(
       of: reader, in: fields.pod, on: decodingContext.securityModules)
@@ -95,7 +99,7 @@ struct ContainerTemplate: Sendable {
     defaults.append(
       EnvironmentVariable("HOSTNAME", hostname.isEmpty ? decodingContext.node : hostname))
     if oci.console.isTerminal { defaults.append(EnvironmentVariable("TERM", "xterm")) }
-    // The image overrules these, as under containerd: some servers listen at their HOSTNAME.
+    // The image overrides these, as in containerd, because some servers listen on their HOSTNAME.
     defaults += (image.environment + edits.environment).compactMap(
       EnvironmentVariable.init(assignment:))
 
@@ -109,14 +113,15 @@ struct ContainerTemplate: Sendable {
     return spec
   }
 
-  /// `command` replaces the image's entrypoint and its arguments; `args` replaces the latter alone.
+  /// `command` replaces the image's entrypoint and its arguments; `args` replaces only the
+  /// arguments.
   private func arguments(
     image: LocalImage, variables: inout VariableExpansion
   ) throws(PodError) -> [String] {
     let command = try variables.expand(
       all: reader["command"].texts(), field: reader.path + ".command")
     let args = try variables.expand(all: reader["args"].texts(), field: reader.path + ".args")
-    // A Dockerfile clears an inherited entrypoint by `ENTRYPOINT [""]`.
+    // A Dockerfile clears an inherited entrypoint with `ENTRYPOINT [""]`.
     let entrypoint = image.entrypoint == [""] ? [] : image.entrypoint
     let arguments =
       command.isEmpty ? entrypoint + (args.isEmpty ? image.command : args) : command + args

@@ -1,44 +1,46 @@
 import Objects
 public import Base
 
-/// What the agent knows of a container beside the process that its pod's supervisor runs.
+/// The container settings that the agent handles instead of the supervisor, such as probes, hooks
+/// and restart rules.
 public struct ContainerTraits: Equatable, Sendable {
-  /// The image as the pod names it.
+  /// The image as specified in the pod.
   public var image = ""
-  /// It is an OCI container, not a process of the host.
+  /// Whether it is an OCI container instead of a host process.
   public var isOCIContainer = false
-  /// A client waits for the pod to be ready in order to attach, and no end of the pod would relieve
-  /// it: that is `kubectl run -i` without `--restart`.
+  /// Whether a client waits for the pod to become ready in order to attach, and the pod never
+  /// terminates to end that wait, as with `kubectl run -i` without `--restart`.
   public var isAwaitedByClient = false
-  /// An init container with `restartPolicy: Always`: it goes on beside the others.
+  /// Whether it is an init container with `restartPolicy: Always`, which keeps running alongside
+  /// the others.
   public var isSidecar = false
   /// Overrides the pod's policy.
   var restartPolicy: Pod.RestartPolicy?
   var restartRules: [CoreV1.ContainerRestartRule] = []
-  /// Until it has succeeded, no other probe is asked.
+  /// No other probe runs until this one has succeeded.
   @IndirectOptional public var startup: Probe?
   @IndirectOptional public var readiness: Probe?
   @IndirectOptional public var liveness: Probe?
-  /// Why its liveness probe cannot be asked. The container runs without one, as under the kubelet.
+  /// Why the liveness probe is invalid. The container then runs without one, as in the kubelet.
   public var livenessError: String?
-  /// Done once the container has begun; it is ready only afterwards.
+  /// Runs after the container has started. The container is ready only afterwards.
   @IndirectOptional public var postStart: ContainerAction?
-  /// Done before the container is told to end, within its grace period.
+  /// Runs before the container gets its stop signal, within its grace period.
   @IndirectOptional public var preStop: ContainerAction?
 
   public init() {}
 }
 
-/// core/v1 Probe; the values by default are Kubernetes'.
+/// A core/v1 Probe, with the defaults of Kubernetes.
 public struct Probe: Equatable, Sendable {
   public var action: ContainerAction
   public var initialDelaySeconds = 0
   public var periodSeconds = 10
   public var timeoutSeconds = 1
-  /// In a row, until the opposite of what was true counts.
+  /// The number of consecutive results that changes the probe's state.
   public var successThreshold = 1
   public var failureThreshold = 3
-  /// Replaces the pod's grace period where this probe ends the container.
+  /// Overrides the pod's grace period if this probe stops the container.
   public var graceSeconds: Int?
 
   public init(_ action: ContainerAction) {
@@ -46,24 +48,24 @@ public struct Probe: Equatable, Sendable {
   }
 }
 
-/// What can be done to a container from outside (core/v1 ProbeHandler, LifecycleHandler).
+/// The action of a probe or a hook (core/v1 ProbeHandler, LifecycleHandler).
 public enum ContainerAction: Hashable, Sendable {
-  /// Look whether the process runs, and what it does.
+  /// Checks whether the process is running, and reads its scheduling state.
   case inspect(ProcessIdentity)
-  /// Run a command as the container's own process is run; it succeeds with code 0.
+  /// Runs a command like the container's main process. Succeeds with exit code 0.
   case exec([String])
   /// Succeeds with a status from 200 to 399.
   case httpGet(HTTPGet)
-  /// Succeeds once connected. An empty host is the pod's own address.
+  /// Succeeds once connected. An empty host means the pod's address.
   case tcpSocket(host: String, port: Int)
-  /// Asks grpc.health.v1.Health/Check at the pod's own address.
+  /// Calls grpc.health.v1.Health/Check at the pod's address.
   case grpc(port: Int, service: String)
   case sleep(seconds: Int)
 
   /// core/v1 HTTPGetAction.
   public struct HTTPGet: Hashable, Sendable {
     public var isSecure = false
-    /// Empty: the pod's own address.
+    /// An empty host means the pod's address.
     public var host = ""
     public var port: Int
     public var path = "/"

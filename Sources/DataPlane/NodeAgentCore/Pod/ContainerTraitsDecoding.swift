@@ -3,7 +3,7 @@ import JSON
 import Objects
 
 extension ContainerTraits {
-  /// Reads what a core/v1 Container says beside its command. Nobody asks hollow containers.
+  /// Reads the probes and hooks of a core/v1 Container. Hollow containers have none.
   init(_ reader: PodReader, for decodingContext: PodDecodingContext, containerCount: Int = 1)
     throws(PodError)
   {
@@ -30,7 +30,7 @@ extension ContainerTraits {
 }
 
 extension PodReader {
-  /// Zero, or nothing, is the default, as the API server has it.
+  /// Reads a probe. Zero or a missing value selects the default, as in the API server.
   fileprivate func probe(_ name: String, _ commands: [String: [String]]) throws(PodError) -> Probe?
   {
     guard let reader = self[name].ifPresent else { return nil }
@@ -73,7 +73,8 @@ extension PodReader {
     return commands
   }
 
-  /// The handler below a member; nil if there is no such member. `container` names its ports.
+  /// Reads the handler in a member, or returns nil if the member is missing. `container` resolves
+  /// named ports.
   fileprivate func action(
     _ name: String, of container: PodReader
   ) throws(PodError) -> ContainerAction? {
@@ -109,7 +110,7 @@ extension PodReader {
     return get
   }
 
-  /// Percent-encodes spaces and all that is no ASCII, as Go does with the kubelet's URLs.
+  /// Percent-encodes spaces and non-ASCII bytes, as Go does for the kubelet's URLs.
   private static func escaped(_ path: String) -> String {
     path.utf8.map { byte in
       guard !(0x21...0x7E).contains(byte) else { return String(Unicode.Scalar(byte)) }
@@ -117,7 +118,7 @@ extension PodReader {
     }.joined()
   }
 
-  /// A number, or the name of one of the container's ports.
+  /// Reads a port number, or resolves the name of a container port.
   private func port(of container: PodReader) throws(PodError) -> Int {
     let portValue = self["port"].ifPresent?.value
     var number = portValue?.int64 ?? portValue?.string.flatMap { Int64($0) }

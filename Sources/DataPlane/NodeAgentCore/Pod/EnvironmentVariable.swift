@@ -1,6 +1,6 @@
 import Base
 
-/// One variable of a process.
+/// An environment variable.
 public struct EnvironmentVariable: Hashable, Sendable {
   public var name: String
   public var value: String
@@ -10,7 +10,7 @@ public struct EnvironmentVariable: Hashable, Sendable {
     self.value = value
   }
 
-  /// Reads `NAME=value`; nil where the text has no `=`.
+  /// Parses `NAME=value`. Returns nil if there is no `=`.
   public init?(assignment: String) {
     guard let (name, value) = assignment.split(atFirst: "=") else { return nil }
     self.init(String(name), String(value))
@@ -18,7 +18,7 @@ public struct EnvironmentVariable: Hashable, Sendable {
 }
 
 extension [EnvironmentVariable] {
-  /// Each name once, at its first place and with its last value.
+  /// The variables with each name only once, at its first position and with its last value.
   public var deduplicated: [EnvironmentVariable] {
     var last = Dictionary(map { (ExactString($0.name), $0) }) { _, later in later }
     return compactMap { last.removeValue(forKey: ExactString($0.name)) }

@@ -1,43 +1,48 @@
 public import Base
 
-/// The part of a Kubernetes Pod (core/v1) that a node acts on. A pod that asks for anything else is
-/// refused (`ContainerFields`, `ProcessFields`).
+/// The part of a Kubernetes Pod (core/v1) that a node acts on. A pod that uses other fields is
+/// rejected (`ContainerFields`, `ProcessFields`).
 public struct Pod: Equatable, Sendable {
   public var name: String
   public var namespace: String
-  /// Names the pod for ever; also its folder on the node and its key in the store.
+  /// The pod's unique ID, which is also the name of its directory on the node and of its key in the
+  /// store.
   public var uid: String
-  /// With a `setup` these specs hold names alone: its recipes make the rest for each attempt.
+  /// If there is a `setup`, these specs contain only names, and its templates provide the rest for
+  /// each attempt.
   public var containers: [ContainerSpec]
-  /// Run before the others, one after the other; sidecars among them go on beside the others.
+  /// These run first, one at a time. Sidecars among them keep running alongside the other
+  /// containers.
   public var initContainers: [ContainerSpec] = []
-  /// Added to a running pod for debugging. Each runs once and has no say in the pod's phase.
+  /// Added to a running pod for debugging. Each runs once and does not affect the pod's phase.
   public var ephemeralContainers: [ContainerSpec] = []
-  /// Nil for a pod whose containers are processes of the host.
+  /// Nil for a pod that runs as host processes.
   var setup: PodSetup?
-  /// The class for OOM scores where `setup` does not decide it: a node-critical pod counts as
+  /// The QoS class for OOM scores if `setup` does not determine it: a node-critical pod counts as
   /// Guaranteed, and host processes have no `setup`.
   var oomOverride: PodResources.QoSClass?
   /// The node's limit on the pod's processes and threads; nil for no limit.
   var pidsMax: Int64?
-  /// By container, initial ones included.
+  /// The settings of each container, including init containers, by name.
   public var traits: [String: ContainerTraits] = [:]
   public var restartPolicy: RestartPolicy
-  /// How long the pod may run at all, whole seconds; nil for ever.
+  /// The maximum time that the pod may be active; nil for no limit.
   public var activeDeadlineSeconds: Int?
   /// The value of `ContainerControl.stopAnnotation`. No container runs while it is set.
   var stopGraceSeconds: Int?
-  /// From SIGTERM to SIGKILL, whole seconds; Kubernetes' default is 30.
+  /// The time from SIGTERM to SIGKILL. Kubernetes' default is 30.
   public var gracePeriodSeconds: Int
-  /// `metadata.deletionTimestamp` is set: the pod is to be stopped and its end reported.
+  /// Whether `metadata.deletionTimestamp` is set, so that the pod must be stopped and its
+  /// termination reported.
   public var isDeleted: Bool
-  /// A deleted pod runs on for this long, unless the control plane takes the time back earlier:
-  /// proxies may still send it new connections.
+  /// How long a deleted pod keeps running because proxies may still send it new connections. The
+  /// control plane may end this period early.
   public var drainSeconds = 0
-  /// The control plane confirms that no proxy chooses a pod any more which its node is ending.
+  /// Whether the control plane has confirmed that no proxy selects this pod, which its node is
+  /// terminating.
   public var isDrained = false
 
-  /// Kubernetes' `terminationGracePeriodSeconds` where the object names none.
+  /// Kubernetes' default for `terminationGracePeriodSeconds`.
   public static let graceSecondsDefault = 30
 
   public init(
@@ -60,10 +65,10 @@ public struct Pod: Equatable, Sendable {
 
   public func isSidecar(_ container: String) -> Bool { traits[container]?.isSidecar == true }
 
-  /// Names of the init containers that go on beside the others, in order.
+  /// The names of the sidecar containers, in order.
   public var sidecars: [String] { initContainers.map(\.name).filter(isSidecar) }
 
-  /// Returns the conditions under which a container is started again while the pod runs.
+  /// Returns the conditions under which a container is restarted while the pod runs.
   func restartRules(of container: String) -> RestartRules {
     if ephemeralContainers.contains(where: { $0.name == container }) {
       return RestartRules(policy: .never)
@@ -77,13 +82,13 @@ public struct Pod: Equatable, Sendable {
     return RestartRules(policy: policy, rules: traits[container]?.restartRules ?? [])
   }
 
-  /// `spec.restartPolicy`, spelled as Kubernetes spells it.
+  /// The values of `spec.restartPolicy`.
   public enum RestartPolicy: String, Sendable {
     case always = "Always"
     case onFailure = "OnFailure"
     case never = "Never"
 
-    /// Whether a container that ended so is started again.
+    /// Whether a container is restarted after this exit.
     func restarts(after exit: ContainerExit) -> Bool {
       switch self {
       case .always: true
@@ -94,16 +99,16 @@ public struct Pod: Equatable, Sendable {
   }
 }
 
-/// One process to run: everything that its start needs, variables already expanded.
+/// Everything that is needed to start one container, with its variables already expanded.
 public struct ContainerSpec: Hashable, Sendable {
   public var name: String
   /// `command` followed by `args`; at least one element.
   public var arguments: [String]
   public var environment: [EnvironmentVariable]
   public var workingDirectory: String?
-  /// The limits of a process of the host; a container has its own in `oci`.
+  /// The limits of a host process. Those of an OCI container are in `oci`.
   public var limits: ResourceLimits
-  /// Nil for a process of the host.
+  /// Nil for a host process.
   @IndirectOptional public var oci: OCIContainer?
 
   public init(
@@ -118,7 +123,7 @@ public struct ContainerSpec: Hashable, Sendable {
   }
 }
 
-/// `resources.limits` of one container; nil is without limit.
+/// The CPU and memory amounts of one container. Nil means no limit.
 public struct ResourceLimits: Hashable, Sendable {
   /// Thousandths of a core.
   public var cpuMillicores: Int64?

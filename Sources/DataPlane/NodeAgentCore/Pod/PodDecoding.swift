@@ -2,18 +2,18 @@ public import Base
 public import JSON
 public import Objects
 
-/// What a desired pod is read for.
+/// The node settings and external data that are needed to decode a pod.
 public struct PodDecodingContext: Equatable, Sendable {
-  /// Nothing is executed: a container may leave its command to its image, and nobody probes it.
+  /// Whether containers are only simulated, so they need no command and are not probed.
   public var isHollow = false
   public var runtime = RuntimeClass.process
   /// Whether pods other than static ones may run as host processes.
   public var allowsHostProcesses = true
-  /// The variables of the host processes that were started already, by their names.
+  /// The environment of each host process that has already started, by container name.
   public var startedEnvironments: [String: [EnvironmentVariable]] = [:]
-  /// What the ConfigMaps and Secrets hold that were found; nil before they were read.
+  /// The data of the ConfigMaps and Secrets that exist; nil before they are read.
   public var sources: [ObjectKey: [String: Bytes]]?
-  /// The files that the container's variables are read from; nil for a process of the host.
+  /// The files that the container's variables are read from; nil for a host process.
   var files: VolumeEnvironmentFile.Contents?
   public var node = ""
   public var clusterDomain = "cluster.local"
@@ -21,13 +21,13 @@ public struct PodDecodingContext: Equatable, Sendable {
   var runtimeHandlers = RuntimeHandlers.runcOnly
   var podPIDsMax: Int64?
   public var addresses = PodAddresses()
-  /// What `resourceFieldRef` tells a container of a limit that it does not have.
+  /// The values that `resourceFieldRef` returns for limits that a container does not set.
   public var allocatable = ResourceAmounts()
 
   public init() {}
 
-  /// The pod may have been started by an agent that skipped what it did not know: what is not
-  /// honoured now must not end it.
+  /// Whether the pod has started, possibly under an agent that ignored unknown fields. An
+  /// unsupported field must then not stop it.
   var isAdopted: Bool { !startedEnvironments.isEmpty }
 
   /// Returns whether the agent that started the pod skipped an init container. It is not run later.
@@ -36,8 +36,8 @@ public struct PodDecodingContext: Equatable, Sendable {
       && spec.containers.contains { startedEnvironments[$0.name] != nil }
   }
 
-  /// What `read` makes of a field that earlier versions skipped. Where it can make nothing of it,
-  /// what was started without it goes on without it.
+  /// Decodes a field that earlier versions ignored. If that fails and the container has already
+  /// started, returns the fallback so that it keeps running.
   fileprivate func decodeOrSkip<Value>(
     isStarted: Bool, otherwise fallback: Value, _ read: () throws(PodError) -> Value
   ) throws(PodError) -> Value {
@@ -54,7 +54,7 @@ extension Pod {
   /// The limit for each list. Planning a pod takes time quadratic in its number of containers.
   private static let containersMax = 256
 
-  /// Reads a desired pod: core/v1 Pod as JSON. `uid` is the last part of its key.
+  /// Decodes a desired pod from a core/v1 Pod in JSON. `uid` is the last part of its key.
   public init(
     decoding bytes: Bytes, uid: String,
     for decodingContext: PodDecodingContext = PodDecodingContext()
@@ -136,7 +136,7 @@ extension Pod {
     return resources.qosClass == .bestEffort ? nil : resources.qosClass
   }
 
-  /// Whether a text may name a pod here: it becomes a directory's name.
+  /// Whether a string is a valid pod UID, which must be safe as a directory name.
   public static func isValidUID(_ text: String) -> Bool {
     let isPlain = text.utf8.allSatisfy { byte in
       switch byte {
@@ -151,7 +151,7 @@ extension Pod {
   }
 }
 
-/// What can be told of a desired value that may be no pod that can run.
+/// The basic fields of a desired pod, which are available even if its spec is invalid.
 struct PodSpecSummary: Equatable, Sendable {
   var name = ""
   var namespace = ""
@@ -179,7 +179,7 @@ struct PodSpecSummary: Equatable, Sendable {
   }
 }
 
-/// Reads a pod's containers; the names of all differ.
+/// Decodes a pod's containers, and checks that their names are unique.
 private struct ContainerListDecoder {
   let resolver: PodFieldResolver
   private(set) var traits: [String: ContainerTraits] = [:]
@@ -220,8 +220,8 @@ private struct ContainerListDecoder {
     return specs
   }
 
-  /// These come when the pod runs already, so a fault in one must not end it: all but the name is
-  /// read at its start.
+  /// Decodes only the names of ephemeral containers. They are added to a running pod, which an
+  /// error must not stop, so the rest is decoded when each starts.
   mutating func decodeEphemeral(_ readers: [PodReader]) throws(PodError) -> [ContainerSpec] {
     try readers.map { reader throws(PodError) in
       let spec = try ContainerSpec(namedBy: reader)
@@ -251,7 +251,7 @@ extension ContainerSpec {
     self.init(name: name, arguments: [])
   }
 
-  /// Reads a process of the host.
+  /// Decodes a container that runs as a host process.
   fileprivate init(_ reader: PodReader, resolver: PodFieldResolver) throws(PodError) {
     let name = try Self(namedBy: reader).name
     let isHollow = resolver.decodingContext.isHollow

@@ -1,20 +1,20 @@
-/// Why a desired value cannot be run on this node; the text goes into the pod's status.
+/// Why a pod's spec cannot run on this node. The message appears in the pod's status.
 public indirect enum PodError: Error, Equatable, Sendable {
   case notJSON(String)
   case missing(field: String)
   case invalid(field: String, expected: String)
-  /// The uid in the object is not the one in its key.
+  /// The UID in the object differs from the one in its key.
   case uidMismatch(key: String, object: String)
-  /// The pod asks for what its runtime cannot give it.
+  /// The pod uses fields that its runtime does not support.
   case unsupported(fields: [String])
-  /// Something that the pod needs is not there; it may still come.
+  /// Something that the pod needs is unavailable, but may become available later.
   case unavailable(String)
   /// The pod would run as a host process, which is not allowed for this reason.
   case hostProcessForbidden(reason: String)
 
   public var message: String { message(of: .process) }
 
-  /// The text for a pod of this class.
+  /// Returns the message for a pod of this runtime class.
   func message(of runtime: RuntimeClass) -> String {
     switch self {
     case .notJSON(let text): "invalid JSON: \(text)"

@@ -2,8 +2,9 @@ import Base
 import JSON
 import Objects
 
-/// The variables of a pod's containers, those included whose values stand elsewhere in the pod or
-/// are the node's to tell (core/v1 EnvVarSource, the kubelet's makeEnvironmentVariables).
+/// Resolves the environment variables of a pod's containers, including references to pod fields,
+/// node information, ConfigMaps and Secrets (core/v1 EnvVarSource; the kubelet's
+/// makeEnvironmentVariables).
 struct PodFieldResolver {
   let pod: JSONValue
   let uid: String
@@ -18,8 +19,8 @@ struct PodFieldResolver {
     return !container.envFrom.isEmpty || container.env.contains { $0.valueFrom != nil }
   }
 
-  /// The container's variables behind `base`, which they may refer to and replace. A process of the
-  /// host keeps those of its first start, although their sources may change.
+  /// Returns `base` followed by the container's variables, which may refer to it and override it. A
+  /// host process keeps the variables of its first start, even if their sources change.
   func environment(of container: PodReader, over base: [EnvironmentVariable] = []) throws(PodError)
     -> VariableExpansion
   {
@@ -48,7 +49,7 @@ struct PodFieldResolver {
     return environment
   }
 
-  /// Nil if the variable is not to be set.
+  /// Returns nil if the variable must not be set.
   private func value(
     of source: PodReader, for container: PodReader
   ) throws(PodError) -> String? {
@@ -89,8 +90,8 @@ struct PodFieldResolver {
 
   private var namespace: String { object.metadata.namespaceOrDefault }
 
-  /// What an object holds. Nil: nothing is to be taken from it, because it is optional and not
-  /// there, or was not read yet, or because nothing is executed.
+  /// Returns an object's data. Returns nil if the object is optional and missing, has not been read
+  /// yet, or the node is hollow.
   private func values(_ reader: PodReader, of kind: Kind) throws(PodError) -> [String: Bytes]? {
     guard let sources = decodingContext.sources, !decodingContext.isHollow else { return nil }
     let name = try reader["name"].requiredText()
@@ -119,7 +120,7 @@ struct PodFieldResolver {
     return text
   }
 
-  /// `envFrom`: every entry becomes a variable; later objects replace what earlier ones set.
+  /// Applies `envFrom`: every entry becomes a variable, and later objects override earlier ones.
   private func addEnvFrom(of container: PodReader, to environment: inout VariableExpansion)
     throws(PodError)
   {
@@ -141,20 +142,21 @@ struct PodFieldResolver {
     environment.removeDuplicates()
   }
 
-  /// A process's variables end at a zero.
+  /// Returns nil for a value that contains a NUL byte, which would terminate a variable.
   private static func text(_ value: Bytes) -> String? {
     let text = value.text
     return text.utf8.contains(0) ? nil : text
   }
 
-  /// Kubernetes' relaxed rule for names of variables (IsRelaxedEnvVarName).
+  /// Kubernetes' relaxed rule for variable names (IsRelaxedEnvVarName).
   private static func isName(_ text: String) -> Bool {
     !text.isEmpty && text.utf8.allSatisfy { (0x20...0x7E).contains($0) && $0 != UInt8(ascii: "=") }
   }
 
   // MARK: - Fields
 
-  /// The fields that the kubelet tells (podFieldSelectorRuntimeValue); nil for any other.
+  /// Returns a downward API field (the kubelet's podFieldSelectorRuntimeValue), or nil for an
+  /// unsupported path.
   func field(_ path: String) -> String? {
     let metadata = object.metadata
     switch path {
@@ -179,8 +181,8 @@ struct PodFieldResolver {
 
   // MARK: - Resources
 
-  /// `limits.cpu` and the like in whole units of the divisor, rounded up; a limit that is not there
-  /// is what the node has.
+  /// Resolves a `resourceFieldRef` such as `limits.cpu` in units of the divisor, rounded up. A
+  /// missing limit defaults to the node's allocatable amount.
   func amount(
     _ reader: PodReader, for container: PodReader
   ) throws(PodError) -> String? {
@@ -192,7 +194,7 @@ struct PodFieldResolver {
     guard let target else {
       throw reader["containerName"].expected("the name of a container in the pod")
     }
-    // The API server writes "0" where nobody named one.
+    // The API server writes "0" if no divisor was specified.
     let specified = Quantity(json: reader["divisor"].value) ?? Quantity(1)
     let divisor = specified > .zero ? specified : Quantity(1)
     let parts = path.split(byte: ".", maxSplits: 1).map(String.init)

@@ -2,13 +2,14 @@ import Base
 import JSON
 import Objects
 
-/// The parts of a pod that only containers have. A class, because pods are copied for each plan.
+/// The parts of a pod that only OCI containers need. It is a class because pods are copied for each
+/// plan.
 final class PodSetup: Sendable {
   let sandbox: SandboxSpec
   let volumes: PodVolumeSet
   let storage: EphemeralStorageLimits
   let resources: PodResources
-  /// Init containers, the main ones and ephemeral ones, in this order.
+  /// The init, regular and ephemeral containers, in this order.
   let templates: [ContainerTemplate]
   let pullSecrets: [ObjectKey]
   /// Every ConfigMap and Secret that the pod reads.
@@ -45,7 +46,7 @@ final class PodSetup: Sendable {
       + pullSecrets
   }
 
-  /// The pod reads nothing from the cluster but what every pod is given to call the API server.
+  /// Whether the pod reads only the default service account token and CA bundle from the cluster.
   var readsOnlyAPIAccess: Bool {
     sources.map(\.name) == [PodSources.rootCertificates] && volumes.tokens.count == 1
   }
@@ -87,7 +88,8 @@ final class PodSetup: Sendable {
     PodFieldResolver(pod: podObject, uid: sandbox.pod.uid, decodingContext: decodingContext)
   }
 
-  /// The pod without all that a hollow node could neither read nor honour.
+  /// Returns the pod with only the names and images of its containers, which is all that a hollow
+  /// node uses.
   static func strippedForHollowNode(_ podObject: JSONValue) -> JSONValue {
     var spec = JSONObject()
     for list in containerLists {

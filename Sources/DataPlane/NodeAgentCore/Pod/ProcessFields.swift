@@ -1,11 +1,11 @@
 import JSON
 import Objects
 
-/// What a process on the host cannot be given. A field stands here as known once it is honoured, or
-/// changes nothing about what runs; whatever else a pod asks for is refused by its name, also what
-/// later versions of Kubernetes add.
+/// Finds the pod fields that host processes do not support. A field is listed here if it is
+/// supported or does not affect what runs. Any other field is rejected by name, including those
+/// that later versions of Kubernetes add.
 enum ProcessFields {
-  /// Honoured, or of no concern to what runs: who may run where, and what reconcilers read.
+  /// Fields that are supported, or that only the scheduler and reconcilers use.
   static let podFields: Set<String> = [
     "activeDeadlineSeconds", "affinity", "automountServiceAccountToken", "containers",
     "enableServiceLinks", "ephemeralContainers", "imagePullSecrets", "initContainers", "nodeName",
@@ -16,7 +16,7 @@ enum ProcessFields {
     "topologySpreadConstraints",
     // All processes of a host share these anyway.
     "hostIPC", "hostNetwork", "hostPID", "shareProcessNamespace",
-    // Names of the pod in the cluster's DNS. `HOSTNAME` is not set by them.
+    // The pod's names in the cluster's DNS. They do not set `HOSTNAME`.
     "hostname", "subdomain",
   ]
 
@@ -26,17 +26,17 @@ enum ProcessFields {
     "terminationMessagePath", "terminationMessagePolicy", "workingDir",
   ]
 
-  /// Values that ask for what every process on the host has, by field.
+  /// The values that match the behavior of every host process, by field.
   private static let defaultValues: [String: Set<String>] = [
     "dnsPolicy": ["ClusterFirst", "ClusterFirstWithHostNet", "Default"], "procMount": ["Default"],
   ]
 
-  /// Asked for by default, or what a process has without being given it.
+  /// The boolean fields that are true by default, or for every host process.
   private static let defaultFlags: [String: Bool] = [
     "hostUsers": true, "allowPrivilegeEscalation": true,
   ]
 
-  /// The paths of the fields that a process does not get, in their order.
+  /// Returns the paths of the fields that host processes do not support, in order.
   static func unsupported(in spec: JSONValue?) -> [String] {
     guard let spec else { return [] }
     let tokens = tokenVolumes(spec)
@@ -85,8 +85,8 @@ enum ProcessFields {
     return fields
   }
 
-  /// The volume that the ServiceAccount admission gives every pod, wanted or not: were it refused,
-  /// no pod would run.
+  /// Returns the token volumes that ServiceAccount admission adds to every pod. Rejecting them
+  /// would reject all pods.
   private static func tokenVolumes(_ spec: JSONValue) -> Set<String> {
     let names = CoreV1.PodSpec(value: spec).volumes.filter { $0.projected != nil }.map(\.name)
     return Set(names.filter { $0.hasPrefix("kube-api-access-") })
@@ -98,7 +98,7 @@ enum ProcessFields {
     }.map { "\(path).\($0.name)" }
   }
 
-  /// Whether the field asks for nothing, or for what a process has anyway.
+  /// Whether the field is empty, or has the value that a host process has anyway.
   static func isDefault(_ member: JSONObject.Member) -> Bool {
     if let flag = member.value.bool { return flag == defaultFlags[member.name] ?? false }
     if let text = member.value.string {

@@ -3,9 +3,9 @@ import Objects
 
 /// The two ways in which a node runs a pod.
 public enum RuntimeClass: String, Sendable {
-  /// OCI containers, made of images.
+  /// OCI containers, created from images.
   case containers
-  /// Commands of the host, without isolation.
+  /// Host commands, without isolation.
   case process
 
   /// The class that a pod selects with a RuntimeClass or with the image `none`; nil for the node's

@@ -1,8 +1,8 @@
 import JSON
 import NetworkModel
 
-/// The variables by which a container finds Services without DNS, those of Docker's links included.
-/// `ServiceLinks` describes their source.
+/// The environment variables with which a container finds Services without DNS, including those of
+/// Docker links. `ServiceLinks` describes their source.
 enum ServiceVariables {
   private struct Port {
     let number: Int64

@@ -20,7 +20,7 @@ struct VariableExpansion {
     bytesMax = min(Self.containerBytesMax, Self.podBytesMax / max(1, containerCount))
   }
 
-  /// Takes variables that have been counted before.
+  /// Starts with variables that have already been counted against the limit.
   init(_ known: [EnvironmentVariable], containerCount: Int = 1) {
     self.init(containerCount: containerCount)
     variables = known
@@ -51,7 +51,7 @@ struct VariableExpansion {
         + "container: mount large values as a volume")
   }
 
-  /// Expands and counts the words of a command.
+  /// Expands the arguments of a command, and counts them against the limit.
   mutating func expand(all arguments: [String], field: String) throws(PodError) -> [String] {
     var expanded: [String] = []
     for argument in arguments {
@@ -62,8 +62,9 @@ struct VariableExpansion {
     return expanded
   }
 
-  /// Expands as core/v1 Container.command defines it: an unknown reference stays unchanged, and
-  /// `$$` is one `$`. `onEmpty` gets each name that is unknown or has an empty value.
+  /// Expands references as defined for core/v1 Container.command: an unknown reference stays
+  /// unchanged, and `$$` is one `$`. `onEmpty` receives each name that is unknown or has an empty
+  /// value.
   func expand(
     _ text: String, field: String, onEmpty: (String) -> Void = { _ in }
   ) throws(PodError) -> String {

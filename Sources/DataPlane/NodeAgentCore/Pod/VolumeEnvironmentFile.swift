@@ -1,7 +1,7 @@
 public import Base
 import Objects
 
-/// A file in an emptyDir volume from which `fileKeyRef` takes variables.
+/// A file in an emptyDir volume from which `fileKeyRef` reads variables.
 public struct VolumeEnvironmentFile: Hashable, Sendable {
   public let volume: String
   public let path: String

@@ -72,7 +72,7 @@ public struct AccessCheck: Sendable {
     }
   }
 
-  /// Takes the result of the review that `next` returned.
+  /// Handles the result of the review that `next` returned.
   public mutating func handle(_ result: NodeAccessReview.Result) {
     switch state {
     case .authenticating:

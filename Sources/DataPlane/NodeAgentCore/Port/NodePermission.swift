@@ -3,9 +3,9 @@ public struct NodePermission: Hashable, Sendable {
   let verb: String
   let subresource: String
 
-  /// Returns the permissions of which a request needs one. `path` holds the segments by which the
-  /// request is routed. The mapping follows "Kubelet authentication/authorization" in the
-  /// Kubernetes documentation.
+  /// Returns the permissions, any one of which authorizes the request. `path` contains the segments
+  /// by which the request is routed. The mapping follows "Kubelet authentication/authorization" in
+  /// the Kubernetes documentation.
   public static func alternatives(isGet: Bool, path: [String]) -> [NodePermission] {
     var verb = isGet ? "get" : "create"
     var subresources = ["proxy"]

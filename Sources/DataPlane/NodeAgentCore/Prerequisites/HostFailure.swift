@@ -1,7 +1,7 @@
-/// A step that the host could not take for a pod. Nobody decides by its kind: the step is tried
-/// again, and the pod's status shows the message meanwhile.
+/// The failure of an operation on the host. Callers do not distinguish kinds: the operation is
+/// retried, and the pod's status shows the message in the meantime.
 public struct HostFailure: Error, Hashable, Sendable, CustomStringConvertible {
-  /// One line that says what went wrong, where, and if possible what to do.
+  /// One line that describes the failure, its location, and if possible a fix.
   public var message: String
 
   public init(_ message: String) {

@@ -1,18 +1,17 @@
 import Base
 
-/// The parts of a pod that stand on its host, made and removed one step at a time.
+/// The state of a pod's resources on its host, which are created and removed one step at a time.
 ///
-///     bare --> sandbox --> network --> volumes --> (volumes anew | storage measured)*
-///     any of these --> containers, network, volumes and sandbox removed --> bare
+///     none --> sandbox --> network --> volumes --> (volumes updated | storage measured)*
+///     any of these --> containers, network, volumes and sandbox removed --> none
 ///
-/// Nothing of this is durable. Every step finds what an earlier one left, so an agent that starts
-/// again simply takes them all once more.
+/// This state is not persisted. Every step is idempotent, so a restarted agent repeats all of them.
 struct HostPrerequisites: Sendable {
   @IndirectOptional private(set) var sandbox: Sandbox?
-  /// Nil until the network has answered.
+  /// Nil until the network is attached.
   private(set) var addresses: [String]?
   private(set) var volumes: VolumeContents?
-  /// Says where the pod has used more storage than it may.
+  /// Describes the storage limit that the pod has exceeded, if any.
   private(set) var storageViolation: String?
   private(set) var retries = RetryState()
   @IndirectOptional private var currentStep: HostStep?
@@ -22,14 +21,14 @@ struct HostPrerequisites: Sendable {
   private enum Phase: Equatable {
     case empty
     case provisioned
-    /// The parts that are left.
+    /// The parts that remain to be removed.
     case removing([HostStep.Part])
   }
 
-  /// The kubelet looks as often.
+  /// The same interval as in the kubelet.
   private static let measureInterval = Duration.seconds(10)
 
-  /// `mayExist` says that an earlier life of the agent may have made something.
+  /// `mayExist` is true if a previous agent may have created some of the resources.
   init(mayExist: Bool = false) {
     phase = mayExist ? .provisioned : .empty
   }
@@ -40,11 +39,11 @@ struct HostPrerequisites: Sendable {
     if case .removing = phase { true } else { false }
   }
 
-  /// Takes the next step towards a pod that stands. `contents` is nil while they are not known.
+  /// Starts the next step of the setup. `contents` is nil while the volume contents are unknown.
   mutating func advance(
     _ setup: PodSetup, contents: VolumeContents?, _ context: inout PrerequisiteContext
   ) {
-    // A pod that is wanted again begins on bare ground.
+    // A pod that is needed again first finishes its teardown.
     if isRemoving { return remove(&context) }
     phase = .provisioned
     guard currentStep == nil, context.hasReached(retries.due) else { return }
@@ -61,7 +60,7 @@ struct HostPrerequisites: Sendable {
     }
   }
 
-  /// Takes the next step towards bare ground.
+  /// Starts the next step of the teardown.
   mutating func remove(_ context: inout PrerequisiteContext) {
     guard currentStep == nil else { return }
     if phase == .provisioned {

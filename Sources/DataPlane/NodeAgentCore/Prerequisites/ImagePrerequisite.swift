@@ -5,8 +5,8 @@ import Objects
 /// The image for one attempt of one container, with the kubelet's reasons and events
 /// (images/image_manager.go).
 ///
-///     wanted --> asked --> here
-///        ^---------'  ErrImagePull, then ImagePullBackOff
+///     needed --> requested --> present
+///        ^-----------'  ErrImagePull, then ImagePullBackOff
 struct ImagePrerequisite: Sendable {
   let container: String
   let attempt: Int
@@ -76,7 +76,7 @@ struct ImagePrerequisite: Sendable {
       let size = "Image size: \(image.sizeBytes) bytes."
       setImage(image, "Successfully pulled image \"\(name)\" in \(elapsed). \(size)", &context)
     case .absent:
-      // Somebody may load it at any time, and looking costs next to nothing.
+      // The image may be loaded at any time, and checking is cheap.
       let text = "Container image \"\(name)\" is not present with pull policy of Never"
       waitingReason = WaitingReason(reason: "ErrImageNeverPull", message: text)
       retries.recordFailure(text, now: context.now)

@@ -54,7 +54,7 @@ struct MountPrerequisite: Sendable {
     }
   }
 
-  /// The volume's size has changed.
+  /// Triggers a new measurement, because the volume's size has changed.
   mutating func measureAgain() { measureAt = nil }
 
   mutating func mountFinished(

@@ -2,7 +2,7 @@ import Base
 import ImageStoreCore
 import Objects
 
-/// Everything that a pod's containers need before they begin, and how far it has come.
+/// The state of everything that a pod's containers need before they can start.
 ///
 ///     images, devices, env files ----------------\
 ///     sandbox --> network --------\               +--> the spec of an attempt
@@ -10,7 +10,7 @@ import Objects
 ///     NFS and CSI mounts ----------/
 struct PodPrerequisites: Sendable {
   var host = HostPrerequisites()
-  /// The pod begins without the token and the certificates for the API server, and gets them later.
+  /// Whether the pod starts without its API token and CA bundle, and gets them later.
   var defersAPIAccess = false
   /// Whether the pod starts with an empty token for the API server if none can be requested.
   var isAPIServerOptional = false
@@ -20,17 +20,17 @@ struct PodPrerequisites: Sendable {
   private(set) var mounts: [String: (request: MountRequest, state: MountPrerequisite)] = [:]
   private var devices: [String: AttemptPrerequisite<ContainerEdits>] = [:]
   private var files: [String: AttemptPrerequisite<VolumeEnvironmentFile.Contents>] = [:]
-  /// The volumes' files, or why there are none; nil where they have to be worked out.
+  /// The contents of the volumes, or why they are unavailable; nil if they must be computed again.
   private var contents: Result<VolumeContents, PodError>?
-  /// Why a container's spec could not be made at the last try.
+  /// Why the last attempt to build each container's spec failed.
   private var specErrors: [String: WaitingReason] = [:]
 
-  /// Must be called when the pod, or one of its ConfigMaps and Secrets, has changed.
+  /// Must be called when the pod, or one of its ConfigMaps or Secrets, has changed.
   mutating func invalidate() { contents = nil }
 
-  // MARK: - The pod as a whole
+  // MARK: - Pod-level setup
 
-  /// Mounts the NFS and CSI volumes. `orders` has those CSI volumes that the node may use.
+  /// Mounts the NFS and CSI volumes. `attachments` contains the CSI volumes that the node may use.
   mutating func mount(
     _ requests: [MountRequest], attachments: [String: DesiredVolumeState.MountParameters],
     _ context: inout PrerequisiteContext
@@ -57,8 +57,8 @@ struct PodPrerequisites: Sendable {
     for target in mounts.keys { mounts[target]?.state.measureAgain() }
   }
 
-  /// Takes the next step of the teardown. A mount or an allocation that ended after the teardown
-  /// would never be undone, so those are awaited first.
+  /// Starts the next step of the teardown. It first waits for mounts and allocations in progress,
+  /// which would never be undone if they finished after the teardown.
   mutating func tearDown(_ context: inout PrerequisiteContext) {
     guard !mounts.values.contains(where: \.state.isMounting),
       !devices.values.contains(where: \.isInProgress)
@@ -67,7 +67,8 @@ struct PodPrerequisites: Sendable {
     host.remove(&context)
   }
 
-  /// Goes on with sandbox, network, tokens and volumes. `sources` is nil until they were read.
+  /// Advances the setup of the sandbox, network, tokens and volumes. `sources` is nil until they
+  /// are read.
   mutating func advance(
     _ setup: PodSetup, sources: SourceContents?, desiredState: DesiredPodState?,
     decodingContext: PodDecodingContext,
@@ -76,7 +77,7 @@ struct PodPrerequisites: Sendable {
     for request in setup.volumes.tokens {
       tokens[request, default: TokenPrerequisite()].advance(request, &context)
     }
-    // Volumes that stand follow their sources one by one, also while a token cannot be had.
+    // Existing volumes are refreshed individually, even while a token is unavailable.
     let isRefresh = readySandbox(desiredState: desiredState) != nil
     let layers = isRefresh ? [:] : fetchVolumeImages(of: setup, sources: sources, &context)
     if contents == nil, let sources, let layers, host.addresses != nil, isRefresh || !awaitsMounts,
@@ -108,7 +109,7 @@ struct PodPrerequisites: Sendable {
     return texts
   }
 
-  /// The start of the keys of `images` that are volumes. No container can have such a name.
+  /// The prefix of the keys in `images` that are volumes. No container can have such a name.
   static let volumePrefix = "/"
 
   /// Pulls the images that are volumes. Returns their layers by volume once all are present.
@@ -133,8 +134,9 @@ struct PodPrerequisites: Sendable {
       .compactMap(\.value.waitingReason).first
   }
 
-  /// The place where containers may begin; nil while a part of it is missing. Orders name a sandbox
-  /// only once its volumes were whole, so an agent that starts again needs no store to go on in it.
+  /// Returns the sandbox in which containers may start, or nil while a part of it is missing. The
+  /// desired state contains a sandbox only after its volumes were complete, so a restarted agent
+  /// can use it without the store.
   func readySandbox(desiredState: DesiredPodState?) -> PodPlanner.ReadySandbox? {
     guard let sandbox = host.sandbox, let addresses = host.addresses,
       host.volumes != nil || desiredState?.sandbox?.id == sandbox.id
@@ -142,7 +144,7 @@ struct PodPrerequisites: Sendable {
     return PodPlanner.ReadySandbox(sandbox: sandbox, addresses: addresses)
   }
 
-  /// Why the ground is not whole; nil where it only takes its time.
+  /// The error that keeps the sandbox from being ready; nil if there is none.
   var sandboxError: String? {
     if let cause = host.retries.cause { return cause }
     if case .failure(let error)? = contents { return error.message }
@@ -150,7 +152,7 @@ struct PodPrerequisites: Sendable {
     return causes.min() ?? mounts.values.compactMap { $0.state.problem(of: $0.request) }.min()
   }
 
-  /// Whether something has failed, is missing, or has to come from a registry.
+  /// Whether something has failed, is missing, or must be pulled from a registry.
   var isBlocked: Bool {
     sandboxError != nil || !waitingReasons.isEmpty || images.values.contains(where: \.isBeingPulled)
       || awaitsMounts || devices.values.contains(where: \.isInProgress)
@@ -158,7 +160,8 @@ struct PodPrerequisites: Sendable {
 
   // MARK: - Containers
 
-  /// Goes on with the image for an attempt. Each attempt asks anew, as its pull policy says.
+  /// Advances the image pull for an attempt. Each attempt requests the image again, according to
+  /// its pull policy.
   mutating func fetchImage(
     for template: ContainerTemplate, attempt: Int, secrets: [Bytes],
     _ context: inout PrerequisiteContext
@@ -174,7 +177,7 @@ struct PodPrerequisites: Sendable {
     images[template.name]?.advance(request, &context)
   }
 
-  /// Allocates the devices for an attempt, and reads the files that have its variables.
+  /// Allocates the devices for an attempt, and reads its environment files.
   mutating func prepare(
     _ template: ContainerTemplate, in setup: PodSetup, attempt: Int,
     _ context: inout PrerequisiteContext
@@ -189,8 +192,8 @@ struct PodPrerequisites: Sendable {
     files[name]?.advance(.files(container: name, required), &context)
   }
 
-  /// The spec of the attempt whose image was fetched last; nil while that is not here, or where
-  /// `waitingReasons` says why there is none.
+  /// Returns the spec of the attempt whose image was requested last. Returns nil until its
+  /// prerequisites are ready, or if `waitingReasons` has a reason for it.
   mutating func spec(
     of template: ContainerTemplate, in setup: PodSetup, decodingContext: PodDecodingContext,
     _ context: inout PrerequisiteContext
@@ -212,14 +215,14 @@ struct PodPrerequisites: Sendable {
     }
   }
 
-  /// Why containers cannot begin, by their names.
+  /// Why containers cannot start, by container name.
   var waitingReasons: [String: WaitingReason] {
     images.compactMapValues(\.waitingReason).merging(specErrors) { image, _ in image }
       .merging(devices.compactMapValues(\.waitingReason)) { other, _ in other }
       .merging(files.compactMapValues(\.waitingReason)) { other, _ in other }
   }
 
-  // MARK: - Answers
+  // MARK: - Results
 
   mutating func handle(_ event: PrerequisiteEvent, _ context: inout PrerequisiteContext) {
     switch event {

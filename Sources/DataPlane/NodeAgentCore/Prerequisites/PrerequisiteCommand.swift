@@ -1,9 +1,9 @@
 public import ImageStoreCore
 
-/// Asks a node for something that a pod's containers need, or to take it back. Each command is
-/// answered once, and may be repeated after a crash at any point of it.
+/// A request to provide or remove something that a pod's containers need. Each command gets exactly
+/// one result, and may be repeated after a crash at any point.
 public indirect enum PrerequisiteCommand: Hashable, Sendable {
-  /// A pod has at most one of these under way.
+  /// A pod has at most one of these in progress.
   case host(HostStep)
   case image(container: String, ImageRequest)
   case token(PodTokenRequest)
@@ -13,7 +13,7 @@ public indirect enum PrerequisiteCommand: Hashable, Sendable {
   case files(container: String, [VolumeEnvironmentFile])
 }
 
-/// One piece of work on the host, in the order of a pod's life.
+/// One operation on the host, in the order of a pod's lifecycle.
 public enum HostStep: Hashable, Sendable {
   case createSandbox(SandboxSpec)
   case attachNetwork(SandboxSpec, Sandbox)
@@ -21,7 +21,7 @@ public enum HostStep: Hashable, Sendable {
   case measureStorage(EphemeralStorageLimits)
   case remove(Part)
 
-  /// The parts of a pod on its host, in the order of their removal.
+  /// The resources of a pod on its host, in the order of their removal.
   public enum Part: CaseIterable, Sendable {
     case containers
     case network
@@ -31,17 +31,17 @@ public enum HostStep: Hashable, Sendable {
 
   public enum Outcome: Hashable, Sendable {
     case done
-    /// The volumes are written, and there is something to tell of signals.
+    /// The volumes are written, and change signals were sent or failed.
     case signalled([ChangeSignal.Outcome])
     case sandbox(Sandbox)
     case addresses([String])
-    /// The pod uses more storage than it may; the text says where.
+    /// The pod exceeds a storage limit. The value is the eviction message.
     case storageLimitExceeded(String)
     case failed(HostFailure)
   }
 }
 
-/// The answer to a `PrerequisiteCommand`, or news of it.
+/// The result or progress of a `PrerequisiteCommand`.
 public indirect enum PrerequisiteEvent: Hashable, Sendable {
   case host(HostStep.Outcome)
   case pulling(container: String, ImageRequest, PullProgress)

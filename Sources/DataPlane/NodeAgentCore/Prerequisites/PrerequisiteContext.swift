@@ -1,13 +1,14 @@
 import Base
 
-/// One look at a pod's supplies: its time, and everything that follows from it.
+/// The context of one update of a pod's prerequisites: the current time, and the resulting
+/// commands, events and wake-up time.
 struct PrerequisiteContext {
   let moment: Moment
-  /// Paces the pulls of an image that fail.
+  /// The backoff for failed image pulls.
   let backoff: RestartBackoff
   var commands: [PrerequisiteCommand] = []
   var events: [EventMessage] = []
-  /// When to look again, if nothing happens before.
+  /// When to update again, unless an event comes first.
   private(set) var wakeTime: Instant?
 
   var now: Instant { moment.instant }
@@ -17,7 +18,8 @@ struct PrerequisiteContext {
     self.backoff = backoff
   }
 
-  /// Whether a time has come; nil always has. Where it has not, another look is planned for it.
+  /// Returns whether `time` is nil or has been reached. Otherwise it schedules a wake-up for that
+  /// time.
   mutating func hasReached(_ time: Instant?) -> Bool {
     guard let time, time > now else { return true }
     wakeTime = min(wakeTime ?? time, time)
@@ -25,13 +27,13 @@ struct PrerequisiteContext {
   }
 }
 
-/// Paces the tries of something that fails, and remembers why it did.
+/// The retry schedule of a failing operation, and its last error.
 struct RetryState: Equatable, Sendable {
   private(set) var cause: String?
   private(set) var due: Instant?
   private var failures = 0
 
-  /// Most causes pass quickly, such as an API server that starts again.
+  /// A short backoff, because most failures are brief, such as an API server restart.
   private static let defaultBackoff = RestartBackoff(
     base: .milliseconds(250), longest: .seconds(30))
 

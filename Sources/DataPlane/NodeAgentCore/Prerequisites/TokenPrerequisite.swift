@@ -1,15 +1,16 @@
 import Base
 
-/// One token of a pod, kept fresh. It lives in memory only: an agent that starts again asks anew.
+/// One automatically renewed token of a pod. It is only in memory, so a restarted agent requests it
+/// again.
 struct TokenPrerequisite: Sendable {
-  /// The newest token; it stays while its successor cannot be had.
+  /// The newest token. It is kept while a renewal fails.
   private(set) var text: String?
   private(set) var retries = RetryState()
   private var isRequested = false
   private var renewAt: Instant?
 
   private static let ageMillisecondsMax: Int64 = 24 * 3_600_000
-  /// Keeps a clock that is wrong from making requests without a pause.
+  /// Prevents a wrong clock from causing continuous requests.
   private static let ageMillisecondsMin: Int64 = 10_000
 
   mutating func advance(_ request: PodTokenRequest, _ context: inout PrerequisiteContext) {
@@ -18,8 +19,8 @@ struct TokenPrerequisite: Sendable {
     context.commands.append(.token(request))
   }
 
-  /// A token is renewed after 80 % of its life or after a day, as by the kubelet. The life that was
-  /// asked for counts where the API server gave a longer one.
+  /// Handles a token response. As in the kubelet, a token is renewed after 80% of its lifetime or
+  /// after a day. The requested lifetime applies if the API server granted a longer one.
   mutating func handle(
     _ result: Result<IssuedToken, HostFailure>, to request: PodTokenRequest, at moment: Moment
   ) {

@@ -1,24 +1,24 @@
 import Base
 
-/// Asks the host to free what it can of a resource without ending a pod, and then to measure the
-/// pods and the node. `AgentCore.Event.handleUsageScan` answers it.
+/// A request that the host reclaim what it can of a resource without evicting a pod, and then
+/// measure the pods and the node. The result is `AgentCore.Event.handleUsageScan`.
 public struct UsageScan: Hashable, Sendable {
   public let signal: PressureSignal
-  /// The names of the containers of each pod that could be evicted, by the pod's uid.
+  /// The container names of each evictable pod, by pod UID.
   public let pods: [String: [String]]
-  /// The uids of the pods that have ended, whose logs may go.
+  /// The UIDs of the terminated pods, whose logs may be removed.
   public let terminatedPods: [String]
 }
 
-/// Relieves a node that runs short, one pod at a time.
+/// Node-pressure eviction, one pod at a time.
 ///
-///     measured --a shortage--> survey --still short--> one pod is evicted --it has left--> ...
+///     threshold met --> usage scan --still met--> evict one pod --it has terminated--> ...
 ///
-/// Pods are measured only during a shortage, so their number costs an idle node nothing.
+/// Pods are measured only under pressure, so they add no cost on an idle node.
 extension AgentCore {
   enum UsageScanState: Equatable {
     case inProgress
-    /// The last survey found no pod to evict.
+    /// The last scan found no pod to evict.
     case paused(until: Instant)
   }
 
@@ -28,7 +28,7 @@ extension AgentCore {
     _ available: [PressureSignal: AvailableResource], _ context: inout StepContext
   ) {
     updatePressure(available, &context)
-    // Before `start` the agent knows no pods, and a survey would only earn a pause.
+    // Before `start`, the agent knows no pods, so a scan would only trigger the pause.
     guard initialSync != nil else { return }
     for threshold in pressureTracker.metThresholds
     where !isAwaitingEviction(threshold, now: context.now) {
@@ -80,8 +80,8 @@ extension AgentCore {
     reportNode(&context)
   }
 
-  /// The end of a pod that is leaving already may be enough. A hard shortage does not wait for one
-  /// that was given more time.
+  /// Whether to wait for a terminating pod, which may free enough. A hard threshold does not wait
+  /// for a pod with a longer grace period.
   private func isAwaitingEviction(_ threshold: MetThreshold, now: Instant) -> Bool {
     pods.values.contains { $0.isTerminatingSoon(now: now) && !$0.isEvictable(for: threshold) }
   }

@@ -1,7 +1,7 @@
 import JSON
 import Objects
 
-/// The parts of a pod's spec that decide how it fares on a node that cannot keep all its pods.
+/// The fields of a pod's spec that determine its eviction order and its admission under pressure.
 struct EvictionRank: Sendable {
   let priority: Int64
   private(set) var containerRequests: [String: ResourceAmounts] = [:]
@@ -18,8 +18,8 @@ struct EvictionRank: Sendable {
 
   var isCritical: Bool { priority >= Self.criticalPriority }
 
-  /// Says why a node under these pressures does not take the pod. Want of memory alone keeps out
-  /// only pods that request nothing and do not tolerate it.
+  /// Returns why a node with these pressure conditions rejects the pod. Memory pressure alone
+  /// rejects only pods that have no requests and do not tolerate it.
   func rejection(under pressures: Set<Pressure>, requirements: PodRequirements) -> PodFailure? {
     if pressures.isEmpty || isCritical { return nil }
     if pressures == [.memory] {

@@ -1,18 +1,18 @@
 import Base
 import Objects
 
-/// Says when a node runs short. The members are the kubelet's `--eviction-` flags.
+/// The eviction thresholds of a node. The members correspond to the kubelet's `--eviction-` flags.
 public struct EvictionSettings: Equatable, Sendable {
-  /// Below these amounts pods are evicted at once.
+  /// Below these amounts, pods are evicted immediately.
   public var hard: [PressureSignal: Threshold] = [:]
   /// Below these amounts pods are evicted once the signal's `softPeriods` has passed.
   public var soft: [PressureSignal: Threshold] = [:]
   public var softPeriods: [PressureSignal: Duration] = [:]
-  /// A threshold that was crossed stays so until this much more is available.
+  /// A crossed threshold stays crossed until this much more is available.
   public var minimumReclaim: [PressureSignal: Threshold] = [:]
   /// The longest grace period of a pod that is evicted for a soft threshold.
   public var podGraceSecondsMax = 0
-  /// A condition outlasts its cause by this time, so that it does not flap.
+  /// A pressure condition stays set for this long after its cause, so that it does not flap.
   public var transitionPeriod = Duration.seconds(300)
 
   public init() {}
@@ -28,7 +28,7 @@ public struct Threshold: Equatable, Sendable {
       if part.hasSuffix("%") {
         guard share == nil, let percent = Double(part.dropLast()), (0...100).contains(percent)
         else { return nil }
-        // Kubernetes takes 100% to switch a threshold off, like 0%.
+        // In Kubernetes, 100% disables a threshold, like 0%.
         share = percent == 100 ? 0 : percent / 100
       } else {
         guard amountMax == nil, let amount = Quantity(String(part)), !amount.isNegative

@@ -1,7 +1,7 @@
 import Base
 import Objects
 
-/// A resource that is so short that a pod must go. It chooses that pod, and says why.
+/// An eviction threshold that is met. It selects the pod to evict, and produces the message.
 struct MetThreshold: Equatable, Sendable {
   let signal: PressureSignal
   let threshold: Int64
@@ -15,8 +15,9 @@ struct MetThreshold: Equatable, Sendable {
     let usage: PodResourceUsage
   }
 
-  /// Pods that use more than they requested go first. Among equals in that the lowest priority
-  /// goes, and then the one that is furthest above its request. Critical pods never go.
+  /// Returns the pod to evict. Pods that exceed their requests come first, then those with the
+  /// lowest priority, and then those that exceed their requests the most. Critical pods are never
+  /// evicted.
   func victim(among candidates: [Candidate]) -> Candidate? {
     func sortKey(_ pod: Candidate) -> (Int, Int64, Int64, String) {
       let request = signal.request(in: pod.requests).map { max(0, $0) }
@@ -26,7 +27,7 @@ struct MetThreshold: Equatable, Sendable {
     return candidates.filter { !$0.rank.isCritical }.min { sortKey($0) < sortKey($1) }
   }
 
-  /// Returns the record of a pod's eviction, in the kubelet's words.
+  /// Returns the failure for an evicted pod, with the kubelet's message.
   func failure(of pod: Candidate) -> PodFailure {
     var message =
       "The node was low on resource: \(signal.resource). Threshold quantity: "
@@ -44,7 +45,7 @@ struct MetThreshold: Equatable, Sendable {
 
 /// The amount that a pod uses of one resource.
 public struct PodResourceUsage: Hashable, Sendable {
-  /// This includes what belongs to no single container, such as volumes.
+  /// The total, including usage that belongs to no container, such as volumes.
   public var total: Int64
   public var containers: [String: Int64]
 

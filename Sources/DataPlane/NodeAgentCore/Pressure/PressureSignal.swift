@@ -1,7 +1,7 @@
 import Objects
 
-/// Something that a node can run short of, named as in Kubernetes' "Node-pressure Eviction". The
-/// most urgent comes first.
+/// An eviction signal, named as in Kubernetes' "Node-pressure Eviction". The cases are ordered by
+/// urgency.
 public enum PressureSignal: String, CaseIterable, Sendable {
   case memory = "memory.available"
   case processes = "pid.available"
@@ -18,10 +18,11 @@ public enum PressureSignal: String, CaseIterable, Sendable {
     }
   }
 
-  /// Containers write below the node's folder, so their end frees nothing where the images lie.
+  /// Whether evicting pods frees this resource. Containers write to the node's directory, not to
+  /// the image file system.
   public var isUsedByPods: Bool { self != .imageBytes && self != .imageInodes }
 
-  /// The resource as messages name it.
+  /// The resource's name in messages.
   var resource: String {
     switch self {
     case .memory: "memory"
@@ -31,7 +32,7 @@ public enum PressureSignal: String, CaseIterable, Sendable {
     }
   }
 
-  /// Picks this resource out of a pod's requests. It is nil for those that nobody can request.
+  /// Returns this resource's amount in a pod's requests, or nil if it cannot be requested.
   func request(in amounts: ResourceAmounts) -> Int64? {
     switch self {
     case .memory: amounts.memoryBytes
@@ -48,17 +49,17 @@ public enum PressureSignal: String, CaseIterable, Sendable {
   }
 }
 
-/// A condition of a node that runs short.
+/// A node pressure condition.
 public enum Pressure: String, CaseIterable, Sendable {
   case memory = "MemoryPressure"
   case disk = "DiskPressure"
   case processes = "PIDPressure"
 }
 
-/// The amount that a node has of one resource, in bytes or in pieces.
+/// The available amount and the capacity of one node resource, in bytes or as a count.
 public struct AvailableResource: Hashable, Sendable {
   public var available: Int64
-  /// Zero means that the host does not count this resource.
+  /// Zero means that the host does not track this resource.
   public var capacity: Int64
 
   public init(available: Int64, capacity: Int64) {

@@ -1,15 +1,15 @@
 import Base
 
-/// Compares a node's stocks with its thresholds over time.
+/// Compares a node's available resources with its eviction thresholds over time.
 ///
-///     enough --below a threshold--> crossed --a soft one's period--> a shortage: pods must go
+///     normal --below a threshold--> crossed --a soft one's grace period--> met: evict pods
 ///        ^                             |
 ///        +---- transition period <-----+ above the threshold and the minimum reclaim
 struct PressureTracker: Sendable {
   private let settings: EvictionSettings
   private var crossedSince: [ThresholdKey: Instant] = [:]
   private var lastObserved: [Pressure: Instant] = [:]
-  /// The shortages at the last measurement: hard ones first, and then the most urgent.
+  /// The thresholds that were met at the last measurement: hard ones first, and then by urgency.
   private(set) var metThresholds: [MetThreshold] = []
 
   private struct ThresholdKey: Hashable {

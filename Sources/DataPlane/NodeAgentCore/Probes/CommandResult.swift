@@ -1,11 +1,11 @@
 public import Base
 
-/// Gathers what the command of a probe or a hook writes, and words its outcome as the kubelet does.
+/// Collects the output of a probe or hook command, and produces the kubelet's result messages.
 public struct CommandResult: Sendable {
   private let command: String
   private var output: [UInt8] = []
 
-  /// So much of a command's output is kept.
+  /// The maximum amount of output that is kept.
   public static let outputBytesMax = 10 << 10
 
   public init(of arguments: [String]) {

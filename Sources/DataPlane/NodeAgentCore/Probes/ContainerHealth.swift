@@ -1,23 +1,24 @@
 import Base
 
-/// Whether a container that runs has started, is ready, or must be restarted: what the kubelet's
-/// prober decides, as a value. It asks questions and is told the answers.
+/// The state machine that decides whether a running container has started, is ready, or must be
+/// restarted, like the kubelet's prober. It schedules checks and receives their results.
 ///
-///     held at its gate --> begun --> steady ----------------\
-///                            \--> postStart --> startup -----+--> readiness --> ready
-///                                                    \--------> liveness --> failing
+///     paused --> executing --> stable -----------------------\
+///                     \--> postStart --> startup -------------+--> readiness --> ready
+///                                             \----------------> liveness --> failing
 ///
-/// Kubernetes counts a container without a readiness probe as ready as soon as it runs, so that one
-/// that fails at once is ready for a moment each time. Here it counts once its program has run for
-/// `stableAfter` and has come to wait for something; a program that never waits, after a second.
-/// A container that is all at rest need not wait. One that ended soon after its start must outlast
-/// that run first. Only for `kubectl run -i` does Kubernetes' rule hold.
+/// Kubernetes treats a container without a readiness probe as ready as soon as it runs, so one that
+/// crashes immediately is briefly ready each time. Here it is ready once its program has run for
+/// `stableAfter` and is sleeping, or after one second if it never sleeps. A completely idle
+/// container is ready without that delay. A container that exited soon after its last start must
+/// first outlast that run. Kubernetes' rule applies only to `kubectl run -i`.
 struct ContainerHealth: Equatable, Sendable {
   let attempt: Int
   let process: ProcessIdentity
   private let startedAt: Instant
   private let requiredRunTime: Duration
-  /// Coming to rest is enough for it, so it is looked at often while it is young.
+  /// Whether being idle makes the container stable, in which case it is inspected often right after
+  /// its start.
   private let isStableWhenIdle: Bool
   private var stage = Stage.unknown
   private var nextInspection: Instant?
@@ -25,21 +26,21 @@ struct ContainerHealth: Equatable, Sendable {
   private var startup: ProbeState?
   private var readiness: ProbeState?
   private var liveness: ProbeState?
-  /// An earlier life of the agent has started it, and knew more of it.
+  /// Whether a previous agent started the container, and may have had probe results for it.
   private var isAdopted = false
   /// The container or its pod is terminating, so only the readiness probe runs.
   var isTerminating = false
 
   static let stableAfter = Duration.milliseconds(150)
-  /// A program that only computes is taken for steady after this time.
+  /// A program that never sleeps counts as stable after this time.
   private static let busyStableAfter = Duration.seconds(1)
   private static let inspectionInterval = Duration.milliseconds(20)
-  /// A run below this ended "soon after its start".
+  /// A run shorter than this counts as an early exit.
   private static let shortRun = Duration.seconds(5)
 
   private enum Stage: Equatable, Sendable {
     case unknown
-    /// The process exists and has not begun with its program.
+    /// The process exists, but has not executed its program yet.
     case paused
     case executing(Instant)
     case stable
@@ -56,7 +57,7 @@ struct ContainerHealth: Equatable, Sendable {
 
   typealias Check = ContainerCall.Purpose
 
-  /// `runTime`: how long it has been running when this agent first sees it.
+  /// `runTime` is how long the container has been running when this agent first sees it.
   init(
     _ running: RunningProcess, traits: ContainerTraits, previous: ContainerExit?, runTime: Duration,
     now: Instant
@@ -72,7 +73,7 @@ struct ContainerHealth: Equatable, Sendable {
     postStart = traits.postStart == nil ? .absent : .pending
     let executingSince = startedAt
     startup = traits.startup.map { probe in
-      // It is asked at once, which must not cost one of the periods that it is promised.
+      // The first probe runs immediately, which must not use up one of the allowed periods.
       var probe = probe
       if probe.initialDelaySeconds == 0 { probe.failureThreshold += 1 }
       return ProbeState(probe, startedAt: executingSince)
@@ -81,39 +82,39 @@ struct ContainerHealth: Equatable, Sendable {
     liveness = traits.liveness.map {
       ProbeState($0, startedAt: executingSince, waitsOnePeriod: true)
     }
-    // Probes and hooks must not begin before the program does.
+    // Probes and hooks must not start before the program does.
     if traits.isAwaitedByClient, postStart == .absent, (startup ?? readiness ?? liveness) == nil {
       (stage, nextInspection) = (.stable, nil)
     }
   }
 
-  // MARK: - After the agent's restart
+  // MARK: - Agent restart
 
-  /// It ran before this agent came. One that had just begun is treated as if it began now.
+  /// Adopts a container from a previous agent. One that has only just started is treated as new.
   mutating func adopt(now: Instant) {
     let runTime = now - startedAt
     guard runTime >= Self.busyStableAfter else { return }
     isAdopted = true
     if postStart == .pending { postStart = .done }
-    // Had it not succeeded in that time, the container would have been ended.
+    // The startup probe must have succeeded, or the container would have been stopped by now.
     if let limit = startup?.failureTimeMax, runTime > limit { startup = nil }
     readiness?.adopt()
   }
 
-  /// The earlier life knew what this one has yet to find out.
+  /// Whether the container is adopted and a probe has no result yet.
   var hasUnknownProbeResult: Bool {
     isAdopted && [startup, readiness].contains { $0.map { $0.result == nil } ?? false }
   }
 
-  /// What the earlier life told last. It stands until probes say otherwise, as often in a row as
-  /// they always must.
+  /// Restores the previous agent's results. They apply until the probes reach their failure
+  /// thresholds.
   mutating func restore(isStarted: Bool, isReady: Bool) {
     guard isAdopted else { return }
     if isStarted { startup?.assumeSuccess() }
     if isReady { readiness?.assumeSuccess() }
   }
 
-  // MARK: - Verdicts
+  // MARK: - Results
 
   var isStarted: Bool {
     switch stage {
@@ -126,22 +127,22 @@ struct ContainerHealth: Equatable, Sendable {
     stage == .stable && isStarted && (readiness == nil || readiness?.result == true)
   }
 
-  /// It is to be ended, and started again as the pod's policy says.
+  /// Whether the container must be stopped, and then restarted according to the restart policy.
   var isFailing: Bool {
     postStart == .failed || startup?.result == false || liveness?.result == false
   }
 
-  /// The probe that it has failed for good, by its name in events.
+  /// The probe that has reached its failure threshold, with its name for events.
   var failedProbe: (name: String, probe: Probe)? {
     if let startup, startup.result == false { return ("startup", startup.probe) }
     if let liveness, liveness.result == false { return ("liveness", liveness.probe) }
     return nil
   }
 
-  /// Until then failures of its readiness probe are those of a start, and no news.
+  /// Until this is true, readiness failures are normal for a start, and are not reported.
   var hasReadinessResult: Bool { readiness?.result != nil }
 
-  /// What is known of it will soon be better known: no need to tell of it yet.
+  /// Whether the state will soon be known more precisely, so that reporting it can wait.
   var isSettling: Bool {
     switch stage {
     case .unknown, .paused, .executing: true
@@ -151,13 +152,13 @@ struct ContainerHealth: Equatable, Sendable {
 
   private var isPostStartDone: Bool { postStart == .absent || postStart == .done }
 
-  // MARK: - Questions
+  // MARK: - Scheduling checks
 
   var nextDue: Instant? {
     schedule.compactMap(\.due).min()
   }
 
-  /// What is to be asked by now; each is answered once.
+  /// Returns the checks that are due, and marks them as started. Each must get exactly one result.
   mutating func startDueChecks(now: Instant) -> [Check] {
     let due = schedule.filter { $0.due.map { $0 <= now } ?? false }.map(\.question)
     for check in due {
@@ -199,7 +200,7 @@ struct ContainerHealth: Equatable, Sendable {
     }
   }
 
-  // MARK: - Answers
+  // MARK: - Handling results
 
   mutating func handleResult(_ check: Check, _ outcome: ContainerCallResult, now: Instant) {
     if case .inspected(let stage) = outcome { return handleInspection(at: stage, now: now) }
@@ -207,7 +208,7 @@ struct ContainerHealth: Equatable, Sendable {
     case .inspect, .preStop: break
     case .postStart: postStart = outcome == .succeeded ? .done : .failed
     case .startup:
-      // Asked before it was known that the container had started long ago.
+      // The probe was started before the previous agent's result was restored.
       if startup?.result == true { return }
       startup?.handleResult(outcome, retriesQuickly: false, now: now)
     case .readiness: readiness?.handleResult(outcome, retriesQuickly: true, now: now)
@@ -227,7 +228,7 @@ struct ContainerHealth: Equatable, Sendable {
       let executingSince: Instant
       switch stage {
       case .executing(let time): executingSince = time
-      // One that an earlier life of the agent started has long begun.
+      // A container that a previous agent started has been executing since its start.
       case .unknown: executingSince = now - startedAt >= Self.busyStableAfter ? startedAt : now
       case .paused, .exited, .stable: executingSince = now
       }

@@ -2,10 +2,10 @@ import Base
 import JSON
 import Objects
 
-/// The probes and hooks of all containers of a pod that run.
+/// The probe and hook state of all running containers of a pod.
 struct PodHealth: Sendable {
   private var containers: [String: ContainerHealth] = [:]
-  /// The `preStop` hooks that were asked for.
+  /// The `preStop` hooks that have been started.
   private var preStops: [String: PreStop] = [:]
 
   private struct PreStop: Sendable {
@@ -14,7 +14,7 @@ struct PodHealth: Sendable {
     var isDone = false
   }
 
-  /// The pod that calls are made for.
+  /// The pod information that probes and hooks need.
   struct Target {
     let pod: Pod
     let desiredState: DesiredPodState?
@@ -22,7 +22,7 @@ struct PodHealth: Sendable {
     var isTerminating = false
   }
 
-  /// Follows the record. Answers the names of the containers that newly run.
+  /// Updates the containers from the observed state. Returns the names of the newly running ones.
   mutating func update(_ observedState: ObservedPodState?, of pod: Pod?, at moment: Moment)
     -> [String]
   {
@@ -48,7 +48,7 @@ struct PodHealth: Sendable {
     }
   }
 
-  /// The verdicts, as the planner needs them.
+  /// Returns the probe and hook state for the planner.
   func results(of pod: Pod?) -> PodPlanner.Health {
     var health = PodPlanner.Health()
     for (name, state) in containers {
@@ -66,7 +66,8 @@ struct PodHealth: Sendable {
     return health
   }
 
-  /// The kubelet's event for a container that is told to end; nil if it does not run.
+  /// Returns the kubelet's event for a container that is being stopped, or nil if it is not
+  /// running.
   func event(onStopOf name: String) -> EventMessage? {
     guard let health = containers[name] else { return nil }
     let text = health.failedProbe.map {
@@ -75,14 +76,14 @@ struct PodHealth: Sendable {
     return .normal("Killing", text ?? "Stopping container \(name)", container: name)
   }
 
-  // MARK: - Questions
+  // MARK: - Scheduling calls
 
-  /// Whether more will soon be known of containers that run.
+  /// Whether the state of a running container will soon be known more precisely.
   var isSettling: Bool { containers.values.contains(where: \.isSettling) }
 
   var nextProbeTime: Instant? { containers.values.compactMap(\.nextDue).min() }
 
-  /// The calls that are due by now.
+  /// Returns the calls that are due, and marks them as started.
   mutating func startDueCalls(of target: Target, now: Instant) -> [ContainerCall] {
     containers.keys.sorted().flatMap { name in
       containers[name]?.isTerminating =
@@ -93,7 +94,7 @@ struct PodHealth: Sendable {
     }
   }
 
-  /// Nil if it is being done already.
+  /// Returns the call for a container's preStop hook, or nil if it has already been started.
   mutating func preStop(_ name: String, of target: Target, now: Instant) -> ContainerCall? {
     guard preStops[name] == nil, let attempt = containers[name]?.attempt else { return nil }
     preStops[name] = PreStop(attempt: attempt, since: now)
@@ -110,7 +111,7 @@ struct PodHealth: Sendable {
     let seconds =
       switch purpose {
       case .inspect: 5
-      // Kubernetes sets no limit: the container waits for it.
+      // Kubernetes sets no timeout: the container waits for the hook.
       case .postStart: 3600
       case .startup: traits.startup?.timeoutSeconds ?? 1
       case .readiness: traits.readiness?.timeoutSeconds ?? 1
@@ -122,7 +123,7 @@ struct PodHealth: Sendable {
       purpose: purpose, action: action, address: target.address, timeout: .seconds(seconds))
   }
 
-  /// Takes an answer. A failure that people should hear of gives a remark.
+  /// Handles the result of a call. Returns an event for a failure that users should see.
   mutating func handleResult(_ call: ContainerCall, _ outcome: ContainerCallResult, now: Instant)
     -> EventMessage?
   {
@@ -160,14 +161,14 @@ struct PodHealth: Sendable {
     return .warning(labels.reason, "\(labels.subject) \(result)", container: name)
   }
 
-  // MARK: - After the agent's restart
+  // MARK: - Agent restart
 
-  /// The containers ran before this agent came.
+  /// Adopts the containers from a previous agent.
   mutating func adopt(now: Instant) {
     for name in containers.keys { containers[name]?.adopt(now: now) }
   }
 
-  /// An earlier life of the agent knew more of containers that still run.
+  /// Whether an adopted container has a probe without a result.
   var hasUnknownProbeResult: Bool { containers.values.contains(where: \.hasUnknownProbeResult) }
 
   /// Restores the probe results of an earlier agent process from its report.

@@ -1,31 +1,31 @@
 import Base
 
-/// What the answers to one probe come to, as the kubelet's prober counts them (prober worker.go):
-/// the opposite of what was true counts after so many in a row.
+/// The state of one probe, as in the kubelet's prober (worker.go): the result changes after the
+/// threshold number of consecutive outcomes.
 struct ProbeState: Equatable, Sendable {
   let probe: Probe
-  /// Nil until either threshold was reached for the first time.
+  /// Nil until a threshold is reached for the first time.
   private(set) var result: Bool?
-  /// When to ask next; nil while an answer is waited for.
+  /// When to probe next; nil while a probe is running.
   private(set) var due: Instant?
-  /// Answers of one kind in a row, and which.
+  /// The number of consecutive equal outcomes, and whether they were successes.
   private var consecutiveCount = 0
   private var lastSucceeded = false
-  /// Successes that were counted before the agent's restart are forgotten: one more is enough.
+  /// Successes from before the agent's restart are lost, so a single success is enough.
   private var isAdopted = false
 
-  /// A probe that has not succeeded yet is asked this often, so that a quick start is seen soon.
+  /// The period for a probe that has not succeeded yet, so that a fast start is detected quickly.
   private static let initialRetryPeriod = Duration.seconds(1)
 
-  /// `startedAt`: when the container began. `waitsOnePeriod`: the first failure might end the container, so
-  /// that it gets a whole period before it is asked.
+  /// `waitsOnePeriod` delays the first probe by a full period, because its failure might stop the
+  /// container.
   init(_ probe: Probe, startedAt: Instant, waitsOnePeriod: Bool = false) {
     self.probe = probe
     let minimumDelay = waitsOnePeriod ? probe.periodSeconds : 0
     due = startedAt + .seconds(max(probe.initialDelaySeconds, minimumDelay))
   }
 
-  /// How long it takes until the verdict is a failure, if nothing else is answered.
+  /// The longest time until the result is a failure, if every probe fails.
   var failureTimeMax: Duration {
     .seconds(probe.initialDelaySeconds)
       + .seconds(probe.periodSeconds + probe.timeoutSeconds) * probe.failureThreshold
@@ -33,17 +33,17 @@ struct ProbeState: Equatable, Sendable {
 
   mutating func adopt() { isAdopted = true }
 
-  /// It is known to have succeeded, unless an answer has come since.
+  /// Assumes success, unless the probe already has a result.
   mutating func assumeSuccess() { result = result ?? true }
 
   mutating func markStarted() { due = nil }
 
-  /// `retriesQuickly`: failures before the first success say nothing, and the next try comes soon.
+  /// With `retriesQuickly`, failures before the first success are retried quickly.
   mutating func handleResult(_ outcome: ContainerCallResult, retriesQuickly: Bool, now: Instant) {
     let period = Duration.seconds(probe.periodSeconds)
     if case .errored = outcome {
-      // It counts neither way: manifests that probe with a program that their image lacks run
-      // under the kubelet, and must not be restarted for ever here.
+      // An error counts as neither outcome. Pods whose probe command is missing from their image
+      // run under the kubelet, and must not restart forever here.
       due = now + period
       return
     }

@@ -1,14 +1,16 @@
-/// The namespaces and files that a pod's containers share, as they stand on the node.
+/// The namespaces and files on the node that a pod's containers share.
 public struct Sandbox: Hashable, Sendable {
-  /// Differs each time that the sandbox is made anew, as after a reboot.
+  /// Changes each time that the sandbox is recreated, such as after a reboot.
   public var id: String
-  /// The files that the namespaces are pinned to; nil where the pod uses its host's.
+  /// The files on which the namespaces are mounted; nil for a namespace that is shared with the
+  /// host.
   public var network: String?
   public var ipc: String?
   public var uts: String?
   public var users: UserNamespace?
   public var processes = Processes.separate
-  /// Mounted into every container that has no volume there: /etc/hosts, /dev/shm and the like.
+  /// The mounts for every container, unless it has a volume at that path: /etc/hosts, /dev/shm and
+  /// so on.
   public var mounts: [BindMount] = []
 
   /// Which processes a container sees.
@@ -18,7 +20,7 @@ public struct Sandbox: Hashable, Sendable {
     case host
   }
 
-  /// A user namespace whose users and groups `0..<count` are the host's from `firstHostID` on.
+  /// A user namespace that maps the IDs `0..<count` to the host IDs from `firstHostID`.
   public struct UserNamespace: Hashable, Sendable {
     public var path: String
     public var firstHostID: UInt32

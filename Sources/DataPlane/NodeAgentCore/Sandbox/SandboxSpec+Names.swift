@@ -1,9 +1,9 @@
 public import DNS
 
-/// The files by which a pod resolves names. They read as the kubelet's do, down to the comments:
-/// programs and Kubernetes' conformance tests look for those.
+/// The pod's name resolution files. They match the kubelet's, including the comments, which
+/// programs and the Kubernetes conformance tests look for.
 extension SandboxSpec {
-  /// Writes /etc/hosts for a pod with a network of its own.
+  /// Returns /etc/hosts for a pod with its own network namespace.
   public func hostsFile(addresses: [String]) -> String {
     let fixed = """
       # Kubernetes-managed hosts file.
@@ -18,12 +18,12 @@ extension SandboxSpec {
     return fixed + addresses.map { Self.line($0, hostNames) }.joined() + aliasLines
   }
 
-  /// Writes /etc/hosts for a pod on the host's network.
+  /// Returns /etc/hosts for a host-network pod.
   public func hostsFile(ofHost text: String) -> String {
     "# Kubernetes-managed hosts file (host network).\n" + text + aliasLines
   }
 
-  /// Decides the pod's resolv.conf by its `dnsPolicy` and `dnsConfig`.
+  /// Returns the pod's resolv.conf, from its `dnsPolicy` and `dnsConfig`.
   public func resolver(
     host: ResolverConfiguration, settings: NetworkSettings
   ) -> ResolverConfiguration {

@@ -1,16 +1,16 @@
 import DNS
 import JSON
 
-/// The fields of a pod's spec that shape what its containers share: namespaces, names and ports.
+/// The fields of a pod's spec that define its sandbox: namespaces, host names and ports.
 public struct SandboxSpec: Hashable, Sendable {
   public var pod: PodName
   public var usesHostNetwork: Bool
   public var usesHostIPC: Bool
   public var usesHostUsers: Bool
   public var processes: Sandbox.Processes
-  /// The name that the kernel tells the pod. It is empty on the host's network, whose name stays.
+  /// The pod's host name. It is empty for a host-network pod, which uses the host's name.
   public var hostname = ""
-  /// Empty on the host's network, where containers open the host's ports themselves.
+  /// Empty for a host-network pod, whose containers open the host's ports themselves.
   public var ports: [PortMapping] = []
   public var bandwidth = PodBandwidth()
   public var privateAddresses: [PrivateAddress] = []

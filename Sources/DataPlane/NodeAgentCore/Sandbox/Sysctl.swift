@@ -1,8 +1,8 @@
 import JSON
 
-/// A setting of the kernel that a pod wants within its own namespaces.
+/// A kernel parameter that a pod sets in its own namespaces.
 public struct Sysctl: Hashable, Sendable {
-  /// The name with dots between its parts. A slash stands for a dot within a part.
+  /// The name, with dots between its parts. A slash represents a dot within a part.
   public let name: String
   public let value: String
 
@@ -11,7 +11,7 @@ public struct Sysctl: Hashable, Sendable {
     case ipc
   }
 
-  /// Kubernetes calls these safe, because a pod cannot harm its node or other pods with them.
+  /// The sysctls that Kubernetes considers safe, because they cannot affect the node or other pods.
   private static let safe: Set<String> = [
     "kernel.shm_rmid_forced", "net.ipv4.ip_local_port_range", "net.ipv4.ip_local_reserved_ports",
     unprivilegedPorts, pingGroups, "net.ipv4.tcp_fin_timeout", "net.ipv4.tcp_keepalive_intvl",
@@ -22,12 +22,12 @@ public struct Sysctl: Hashable, Sendable {
   private static let unprivilegedPorts = "net.ipv4.ip_unprivileged_port_start"
   private static let pingGroups = "net.ipv4.ping_group_range"
 
-  /// Every user of a pod may listen on low ports and ping, as under containerd.
+  /// Every user of a pod may listen on low ports and ping, as in containerd.
   static let defaults = [
     Sysctl(name: unprivilegedPorts, value: "0"), Sysctl(name: pingGroups, value: "0 2147483647"),
   ]
 
-  /// The namespace that holds the setting; nil where it holds for the whole host.
+  /// The namespace that the setting belongs to; nil if it applies to the whole host.
   public var namespace: Namespace? {
     if name.hasPrefix("net.") { return .network }
     let ipc = ["kernel.shm", "kernel.msg", "kernel.sem", "fs.mqueue."]
@@ -36,8 +36,8 @@ public struct Sysctl: Hashable, Sendable {
 
   public var path: String { "/proc/sys/" + Self.swappingSeparators(name) }
 
-  /// Gives the value as the host must write it. The kernel takes the numbers of groups as their
-  /// writer sees them, and a pod with a user namespace sees others.
+  /// Returns the value to write from the host. The kernel interprets group IDs in the writer's user
+  /// namespace, which differs from that of a pod with `hostUsers: false`.
   public func hostValue(users: Sandbox.UserNamespace?) -> String {
     guard name == Self.pingGroups, let users else { return value }
     return value.split(whereSeparator: \.isWhitespace).map { field in
@@ -45,7 +45,7 @@ public struct Sysctl: Hashable, Sendable {
     }.joined(separator: " ")
   }
 
-  /// Says why the pod may not have the setting; nil if it may.
+  /// Returns why the pod may not set this sysctl, or nil if it may.
   func violation(in spec: SandboxSpec, allowing patterns: [String]) -> String? {
     let isAllowed = patterns.map(Self.dotted).contains { pattern in
       pattern.hasSuffix("*") ? name.hasPrefix(pattern.dropLast()) : name == pattern
@@ -61,7 +61,8 @@ public struct Sysctl: Hashable, Sendable {
     }
   }
 
-  /// A name may be written with slashes too; its first separator tells which way, sysctl.d(5).
+  /// Converts a name with slashes to the dotted form. The first separator determines the form; see
+  /// sysctl.d(5).
   private static func dotted(_ name: String) -> String {
     name.first(where: isSeparator) == "/" ? swappingSeparators(name) : name
   }

@@ -1,16 +1,16 @@
 import Base
 
-/// Ends all pods of a node that is about to go down.
+/// Graceful node shutdown: terminates all pods of the node.
 ///
-///     announced --> not ready, takes no pods --> ordinary pods end --> critical pods end
+///     requested --> not ready, admits no pods --> regular pods stop --> critical pods stop
 ///               --> stopped --the store has every report--> reported
 ///
-/// A failed pod's state is on disk, so a restarted agent continues from there. A pod that is kept
-/// is suspended only in memory, so its containers start again when the request is gone.
+/// A failed pod's state is on disk, so a restarted agent continues from there. A preserved pod is
+/// suspended only in memory, so its containers restart when the request is removed.
 extension AgentCore {
   struct ShutdownState {
     let request: NodeShutdown
-    /// Critical pods wait for the others until this time; nil once they wait no more.
+    /// Critical pods wait for the others until this time; nil once they no longer wait.
     var criticalDue: Instant?
     var progress: NodeShutdown.Progress?
   }

@@ -1,24 +1,25 @@
 public import Base
 import JSON
 
-/// The announcement that a node is about to go down.
+/// A request to shut down a node.
 public struct NodeShutdown: Hashable, Sendable {
-  /// Tells this announcement from earlier ones.
+  /// Distinguishes this request from earlier ones.
   public let id: String
-  /// The kernel's name of the boot that is to end. The announcement is void in any other.
+  /// The ID of the boot to shut down. The request is ignored in any other boot.
   public let boot: String
-  /// The longest grace period of ordinary pods, which end first.
+  /// The longest grace period of regular pods, which stop first.
   public let graceSeconds: Int
   public let criticalGraceSeconds: Int
   /// Whether the pods' containers start again after the shutdown, as for `keelson down`. Otherwise
   /// the pods fail, as with the kubelet.
   public var preservesPods = false
-  /// Whether the pods first leave their Services. That is useless if no other node keeps running.
+  /// Whether the pods are first removed from their Services. That is useless if no other node keeps
+  /// running.
   public var drains = true
 
   public enum Progress: String, Sendable {
     case stopping
-    /// All pods have ended, but the store does not know of it yet.
+    /// All pods have stopped, but that is not reported to the store yet.
     case stopped
     case reported
   }
@@ -33,10 +34,10 @@ public struct NodeShutdown: Hashable, Sendable {
     self.criticalGraceSeconds = criticalGraceSeconds
   }
 
-  /// After this time critical pods wait no longer for the ordinary ones.
+  /// After this time, critical pods no longer wait for the regular ones.
   var regularPodsTimeMax: Duration { Self.timeMax(graceSeconds: graceSeconds) }
 
-  /// All pods should have ended within this time.
+  /// All pods should have stopped within this time.
   public var timeMax: Duration {
     regularPodsTimeMax + Self.timeMax(graceSeconds: criticalGraceSeconds)
   }
@@ -45,7 +46,7 @@ public struct NodeShutdown: Hashable, Sendable {
     .seconds(DisruptionSettings.drainSecondsMax + graceSeconds + teardownSeconds)
   }
 
-  // MARK: - The kubelet's words
+  // MARK: - The kubelet's messages
 
   static let rejection = PodFailure(
     reason: "NodeShutdown", message: "Pod was rejected as the node is shutting down.")
@@ -57,10 +58,11 @@ public struct NodeShutdown: Hashable, Sendable {
       disruption: DisruptionSettings(graceSecondsMax: grace, drains: drains))
   }
 
-  // MARK: - In the node's folder
+  // MARK: - File encoding
 
   private static let format = "keelson.node-shutdown/1"
-  /// An agent that cannot keep the pods must ignore the request instead of failing them.
+  /// A separate format, because an agent that cannot preserve pods must ignore the request instead
+  /// of failing them.
   private static let preservingFormat = "keelson.node-stop/1"
 
   public var encoded: Bytes {

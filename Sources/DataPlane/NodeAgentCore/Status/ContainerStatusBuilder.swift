@@ -2,15 +2,15 @@ import Base
 import ImageStoreCore
 import Objects
 
-/// Reads the containers' states out of what was ordered and what was recorded.
+/// Builds container statuses from the desired and observed states.
 struct ContainerStatusBuilder {
   let view: PodPlanner.View
-  /// The state that a container shows before its first start.
+  /// The state that a container has before its first start.
   var waiting: PodStatus.State
   var backoff = RestartBackoff()
-  /// Nothing is started again.
+  /// Whether the pod is terminating, so that no container restarts.
   var isTerminating = false
-  /// The pod has ended by itself: nothing starts its sidecars again.
+  /// Whether the pod has completed, so that its sidecars do not restart.
   var isPodFinished = false
 
   init(view: PodPlanner.View, waiting: PodStatus.State) {
@@ -26,7 +26,8 @@ struct ContainerStatusBuilder {
     var waiting = waiting
     if case .exited(let exit)? = view.observedState?[name]?.state, !isTerminating, !isPodFinished {
       let rules = pod.restartRules(of: name)
-      // The order is missing after its file was damaged. A final phase could not be taken back.
+      // The desired state is missing after its file was corrupted. A terminal phase could not be
+      // reverted.
       restarts = desired?.shouldRestart(after: exit, by: rules) ?? rules.restarts(after: exit)
       let delay = backoff.delay(restarts: desired?.consecutiveRestarts(before: exit, backoff) ?? 0)
       if restarts && delay > .zero {
@@ -49,7 +50,8 @@ struct ContainerStatusBuilder {
     if let oci = desired?.spec.oci {
       if status.isRunning { status.image = oci.imageName }
       status.imageID = oci.image.digestName.isEmpty ? oci.image.id : oci.image.digestName
-      // `keelson compose` gives these paths claims. The root shows that the node has responded.
+      // `keelson compose` creates claims for these paths. The root shows that the node has
+      // responded.
       if let request = desired?.spec.environment.first(where: {
         $0.name == ContainerControl.inspectVariable
       }) {
@@ -59,7 +61,7 @@ struct ContainerStatusBuilder {
       status.allocated = oci.resources.requests
       status.resources = view.observedState?[name]?.resources
     }
-    // One that has done its work is ready (kubelet convertToAPIContainerStatuses).
+    // A completed init container is ready (the kubelet's convertToAPIContainerStatuses).
     if isInitContainer, !pod.isSidecar(name), case .terminated(let exit) = status.state {
       status.isReady = !exit.isFailure
     }
@@ -109,7 +111,7 @@ struct ContainerStatusBuilder {
     return status
   }
 
-  /// The kubelet's words (kuberuntime doBackOff).
+  /// Returns the kubelet's message (kuberuntime doBackOff).
   private static func backoffMessage(_ delay: Duration, of container: String, in pod: Pod) -> String
   {
     let text = Duration.milliseconds(delay.milliseconds).goText
@@ -117,7 +119,8 @@ struct ContainerStatusBuilder {
       + "pod=\(pod.name)_\(pod.namespace)(\(pod.uid))"
   }
 
-  /// The supervisor has taken up that the ordered attempt is to end: it does not begin any more.
+  /// Whether the supervisor has processed the stop request, so that the attempt will not start
+  /// anymore.
   private func isStopProcessed(_ desired: DesiredContainerState?) -> Bool {
     guard let stop = desired?.stop, let observed = view.observedState else { return false }
     return observed.generation >= stop.generation
@@ -125,7 +128,7 @@ struct ContainerStatusBuilder {
 }
 
 extension ObservedContainerState {
-  /// Names the last attempt in a status. A process of the host has a name only while it runs.
+  /// The ID of the last attempt in the pod status. A host process has one only while it runs.
   var containerID: String {
     if !runtimeID.isEmpty { return "runc://\(runtimeID)" }
     guard case .running(let running) = state else { return "" }

@@ -2,13 +2,13 @@ public import Base
 import JSON
 public import Objects
 
-/// The administrator's settings for a Node object. It gets the labels and taints only when it is
+/// The administrator's settings for a Node object. The labels and taints apply only when it is
 /// created.
 public struct NodeRegistration: Hashable, Sendable {
   public var labels: [String: String] = [:]
   public var taints: [Taint] = []
-  /// The public addresses that a NAT gateway translates to those of the node. With nil, the Node
-  /// keeps the ones that someone else has set.
+  /// The public addresses that a NAT gateway translates to those of the node. If nil, the Node's
+  /// existing external addresses are kept.
   public var externalAddresses: [IPAddress]?
 
   public init() {}

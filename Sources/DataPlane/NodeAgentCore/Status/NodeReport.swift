@@ -3,8 +3,8 @@ public import JSON
 import NetworkModel
 import Objects
 
-/// What stands under `/nodes/<node>/actual/node`: a core/v1 Node's status, and what this runtime
-/// cannot isolate.
+/// The value that the node writes to `/nodes/<node>/actual/node`: a core/v1 Node status, and the
+/// isolation that its runtime provides.
 public struct NodeReport: Hashable, Sendable {
   public var node: String
   public var address: String
@@ -23,22 +23,22 @@ public struct NodeReport: Hashable, Sendable {
   public var networkProblem: String?
   /// The reason why the node's disk cannot be written; nil if it can.
   public var diskProblem: String?
-  /// When each condition took its present state.
+  /// The last transition of each condition.
   var transitions: [String: Transition] = [:]
   public var isolation: Isolation
-  /// Where the agent serves logs; nil where it does not.
+  /// The port of the kubelet API; nil if the agent does not serve it.
   public var port: Int?
-  /// The addresses of the node's pods, IPv4 first; empty where nobody is to route them.
+  /// The node's pod CIDRs, IPv4 first; empty if they should not be routed.
   public var podRanges: [IPRange] = []
   public var images: [Image] = []
   /// The numbers of devices, by resource.
   public var devices: [String: DeviceCount] = [:]
-  /// The registered CSI drivers; nil until the node has looked for them.
+  /// The registered CSI drivers; nil until the initial registration has finished.
   public var csiDrivers: [CSIDriver]?
   /// The size of the largest local volume whose space can be reserved; nil if it is not known.
   public var reservableBytes: Int64?
   public var enforcesPolicies = false
-  /// The agent has seen its Node, so the control plane must not create the Node again.
+  /// Whether the agent has seen its Node, in which case the control plane must not recreate it.
   public var isRegistered = false
 
   /// The capacity of a node minus its reservations.
@@ -62,7 +62,7 @@ public struct NodeReport: Hashable, Sendable {
     let time: WallTime
   }
 
-  /// An image that lies on the node (core/v1 ContainerImage).
+  /// An image on the node (core/v1 ContainerImage).
   public struct Image: Hashable, Sendable {
     public var names: [String]
     public var sizeBytes: Int64
@@ -73,15 +73,15 @@ public struct NodeReport: Hashable, Sendable {
     }
   }
 
-  /// Limits that the runtime keeps here, out of `cpu` and `memory`.
+  /// The node's runtime, and which of the `cpu` and `memory` limits it enforces.
   public struct Isolation: Hashable, Sendable {
-    /// The runtime of pods that choose none: `containers`, `process` or `hollow`.
+    /// The default runtime: `containers`, `process` or `hollow`.
     public var runtime: String
     public var cgroupMode: String
     public var enforcedLimits: [String]
-    /// Why not all are kept, for people.
+    /// A human-readable reason why not all limits are enforced.
     public var enforcementError = ""
-    /// Why the node cannot run containers; nil where it can.
+    /// Why the node cannot run containers; nil if it can.
     public var containerSupportError: String?
 
     var unenforcedLimits: [String] { ["cpu", "memory"].filter { !enforcedLimits.contains($0) } }
@@ -103,7 +103,7 @@ public struct NodeReport: Hashable, Sendable {
   /// Kubernetes' default for the kubelet's `--max-pods`.
   public static let podsMaxDefault: Int64 = 110
 
-  /// The kubelet tells of as many, the largest ones.
+  /// As in the kubelet, only this many of the largest images are reported.
   private static let imagesMax = 50
 
   private static let sharedByProcesses = ["filesystem", "network", "ports", "processes", "users"]
@@ -227,11 +227,10 @@ public struct NodeReport: Hashable, Sendable {
     }
   }
 
-  /// A condition of our own, so that `kubectl describe node` tells of limits that containers have
-  /// in name only.
+  /// The type of a Keelson condition that shows unenforced limits in `kubectl describe node`.
   public static let limitsUnenforcedCondition = "LimitsUnkept"
 
-  /// Another one of our own, which says why the node cannot run containers.
+  /// The type of a Keelson condition that explains why the node cannot run containers.
   public static let containersUnavailableCondition = "ContainersUnavailable"
   /// The message of the `Ready` condition during a shutdown, as in the kubelet.
   public static let shutdownMessage = "node is shutting down"
@@ -273,22 +272,22 @@ public struct NodeReport: Hashable, Sendable {
   }
 }
 
-/// What a host is.
+/// The hardware and operating system information of a host.
 public struct HostInfo: Hashable, Sendable {
   public var hostName: String
   public var processors: Int
   public var memoryKibibytes: Int64
-  /// The size of the file system that pods write to; 0 where it is not known.
+  /// The size of the file system that pods write to; 0 if it is unknown.
   public var storageKibibytes: Int64 = 0
   /// The number of huge pages that pods can use, by page size in bytes.
   public var hugePages: [Int64: Int64] = [:]
   public var kernel: String
   public var system: String
-  /// As Go and Kubernetes name it: `amd64`, `arm64`.
+  /// The architecture as named by Go and Kubernetes: `amd64` or `arm64`.
   public var architecture: String
-  /// The kernel's random name of its present life.
+  /// The kernel's random boot ID.
   public var boot: String
-  /// As `nodeInfo` names it: `process://1`.
+  /// The runtime version in the format of `nodeInfo`, such as `process://1`.
   public var runtimeVersion: String
   /// The ID of the installation, as in machine-id(5); empty if the host has none.
   public var machineID = ""

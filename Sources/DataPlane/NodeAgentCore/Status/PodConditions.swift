@@ -1,18 +1,18 @@
 import Base
 
-/// The conditions that are a node's to tell, in the kubelet's words (status/generate.go).
+/// Computes the pod conditions that the node owns, with the kubelet's reasons (status/generate.go).
 struct PodConditions {
   let phase: PodStatus.Phase
-  /// Init containers that have not done their work.
+  /// The init containers that have not completed.
   let uninitialized: [String]
-  /// The containers that have a say in the pod's readiness: sidecars and the main ones.
+  /// The containers that determine the pod's readiness: sidecars and regular containers.
   let containers: [PodStatus.ContainerStatus]
   let view: PodPlanner.View
 
   private var startTime: WallTime? { view.observedState?.firstStart }
 
   var all: [PodStatus.Condition] {
-    // A pod that its node is about to end leaves its Services by not being ready.
+    // A pod that the node is about to terminate is not ready, which removes it from its Services.
     let isStopping = disruption != nil || view.suspension != nil
     let unready = containers.filter { !$0.isReady || isStopping }.map(\.name)
     let isReady = unready.isEmpty
@@ -33,7 +33,8 @@ struct PodConditions {
       initialized.message =
         "containers with incomplete status: [\(uninitialized.joined(separator: " "))]"
     }
-    // Processes of the host have no sandbox: for them it lasts from the first one to the last.
+    // Host processes have no sandbox. For them, the condition is true from the first start to the
+    // last exit.
     let hasSandbox = startTime != nil || view.desiredState?.sandbox != nil
     let isTerminal = phase == .succeeded || phase == .failed
     let readyToStart = PodStatus.Condition(
@@ -53,7 +54,7 @@ struct PodConditions {
       message: failure.message)
   }
 
-  /// These stand only while a resize waits or fails.
+  /// These conditions exist only while a resize is pending or failing.
   private var resizeConditions: [PodStatus.Condition] {
     let failure = view.observedState?.containers.lazy.compactMap(\.resizeFailure).first
     let reasons = [

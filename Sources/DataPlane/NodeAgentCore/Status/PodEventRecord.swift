@@ -1,4 +1,4 @@
-/// A pod as the API names it.
+/// Identifies a pod in the API.
 public struct PodName: Hashable, Sendable {
   public var namespace: String
   public var name: String
@@ -11,11 +11,11 @@ public struct PodName: Hashable, Sendable {
   }
 }
 
-/// Something that happened to a pod on its node, to become a core/v1 Event. Nothing depends on it,
-/// so it may be lost.
+/// An event about a pod, to be written as a core/v1 Event. Delivery is best effort.
 public struct PodEventRecord: Hashable, Sendable {
   public var pod: PodName
-  /// The container that it is about, as `spec.containers{web}`; empty for the whole pod.
+  /// The container that the event refers to, such as `spec.containers{web}`; empty for the whole
+  /// pod.
   public var fieldPath: String
   public var isWarning: Bool
   public var reason: String
@@ -30,7 +30,7 @@ public struct PodEventRecord: Hashable, Sendable {
   }
 }
 
-/// A notice before it is addressed: the parts of a pod that make one need not know the pod's name.
+/// An event without its pod, so that the code that creates it does not need the pod's name.
 struct EventMessage: Equatable, Sendable {
   let isWarning: Bool
   let reason: String

@@ -1,13 +1,13 @@
 public import Base
 
-/// A pod's status as this node reports it: core/v1 PodStatus, the part that a node decides.
+/// The part of a core/v1 PodStatus that the node determines.
 public struct PodStatus: Equatable, Sendable {
   public var phase: Phase
-  /// For a pod that was refused or given up: why, in one word and in one sentence.
+  /// For a pod that the node has rejected or failed: a one-word reason and a message.
   public var reason: String
   public var message: String
   public var startTime: WallTime?
-  /// The node's addresses and the pod's own; empty until they are known.
+  /// The addresses of the node and of the pod; empty until they are known.
   public var hostAddresses: [String] = []
   public var addresses: [String] = []
   public var conditions: [Condition]
@@ -33,18 +33,18 @@ public struct PodStatus: Equatable, Sendable {
 
   public struct ContainerStatus: Equatable, Sendable {
     public var name: String
-    /// The image as the pod names it.
+    /// The image as specified in the pod.
     public var image = ""
-    /// The image by its digest; empty until it is known, and for a process of the host.
+    /// The image name with digest; empty until it is known, and for a host process.
     public var imageID = ""
-    /// The image's root and `VOLUME` paths, reported only if the container asks for them.
+    /// The image's root and `VOLUME` paths, reported only if the container requests them.
     var imagePaths: [String] = []
     var imageHealthCheck = ""
-    /// The resources that the node has granted, and those that are in force.
+    /// The resources that the node has allocated, and those that are applied.
     public var allocated: ResourceLimits?
     public var resources: ContainerResources?
     public var state: State
-    /// How the attempt before this one ended.
+    /// The exit status of the previous attempt.
     public var lastExit: ContainerExit?
     public var restartCount: Int
     public var containerID: String
@@ -63,13 +63,13 @@ public struct PodStatus: Equatable, Sendable {
     case waiting(reason: String, message: String)
     case running(since: WallTime)
     case terminated(ContainerExit)
-    /// The pod ended before the container had begun.
+    /// The pod terminated before the container started.
     case neverStarted
   }
 
   public var isReady: Bool { conditions.contains { $0.type == "Ready" && $0.isTrue } }
 
-  /// Containers are on their way up and none has ended yet.
+  /// Whether containers are still starting and none has exited yet.
   public var isStarting: Bool {
     guard phase == .pending else { return false }
     return (initContainers + containers).allSatisfy { container in
@@ -80,8 +80,8 @@ public struct PodStatus: Equatable, Sendable {
     }
   }
 
-  /// The status that follows from what is wanted and what was recorded. Times come from the record,
-  /// so that the same view always reads the same.
+  /// Computes the status from the desired and observed state. All times come from the observed
+  /// state, so the same view always produces the same status.
   public init(_ view: PodPlanner.View, backoff: RestartBackoff) {
     switch view.intent {
     case .run(let pod), .stop(let pod):
@@ -95,8 +95,8 @@ public struct PodStatus: Equatable, Sendable {
     case .remove:
       self.init(phase: .pending, reason: "", message: "", view: view)
     case .invalid(let error, let isDeleted):
-      // It waits, as under the kubelet: one that failed would be replaced by its controller at
-      // once, by another that fails, without end.
+      // An invalid pod waits, as in the kubelet. If it failed, its controller would immediately
+      // replace it with another one that fails, in an endless loop.
       let waitingReason = WaitingReason(error, of: view.runtime)
       self.init(
         phase: isDeleted ? .failed : .pending, reason: waitingReason.reason,
@@ -105,7 +105,7 @@ public struct PodStatus: Equatable, Sendable {
     }
   }
 
-  /// Where no pod object says what to show: the containers that were ordered.
+  /// Creates a status without a pod object, from the containers in the desired state.
   private init(phase: Phase, reason: String, message: String, view: PodPlanner.View) {
     self.phase = phase
     self.reason = reason
@@ -116,7 +116,7 @@ public struct PodStatus: Equatable, Sendable {
     startTime = view.observedState?.firstStart
   }
 
-  /// A pod that the node did not take, in the kubelet's words (rejectPod).
+  /// Creates the status of a rejected pod, with the kubelet's message (rejectPod).
   private init(rejectedWith failure: PodFailure) {
     phase = .failed
     reason = failure.reason
@@ -155,7 +155,7 @@ public struct PodStatus: Equatable, Sendable {
       // A pod that ran before its node's reboot stays Running while it is initialized again.
       phase = cannotStart || allTerminated ? .failed : phase == .running ? .running : .pending
     }
-    // A sidecar that has yet to end keeps the pod.
+    // The pod stays Running until its sidecars have exited.
     if phase == .succeeded || phase == .failed, all.contains(where: \.isRunning) {
       phase = .running
     }
@@ -176,15 +176,15 @@ public struct PodStatus: Equatable, Sendable {
       ).all
   }
 
-  /// Whether what stands behind an init container may begin.
+  /// Whether the containers after this init container may start.
   private static func isInitialized(_ container: ContainerStatus, isSidecar: Bool) -> Bool {
     if isSidecar { return container.isStarted }
     if case .terminated(let exit) = container.state { return !exit.isFailure }
     return false
   }
 
-  /// core/v1 pod lifecycle, as the kubelet's getPhase decides it: Pending until every container has
-  /// begun, Succeeded or Failed once everything has ended for good, Running between.
+  /// Computes the phase like the kubelet's getPhase: Pending until every container has started,
+  /// Succeeded or Failed once all have terminated permanently, and otherwise Running.
   private static func phase(_ containers: [ContainerStatus]) -> Phase {
     var terminated = 0
     var failed = 0

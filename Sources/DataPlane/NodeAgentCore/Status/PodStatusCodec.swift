@@ -2,15 +2,15 @@ import Base
 public import JSON
 import Objects
 
-/// What stands under `/nodes/<node>/actual/pods/<uid>`.
+/// The value that the node writes to `/nodes/<node>/actual/pods/<uid>`.
 public struct PodReport: Equatable, Sendable {
   public var uid: String
   public var name: String
   public var namespace: String
-  /// The mod revision of the desired value that this status answers; 0 where none is known.
+  /// The mod revision of the desired pod that this status reflects, or 0 if it is unknown.
   public var desiredRevision: Int64
   public var status: PodStatus
-  /// The metadata and spec of a static pod that is to run, from which its mirror is made.
+  /// The metadata and spec of a static pod that should run, from which its mirror pod is created.
   public var staticPod: JSONValue?
   /// Whether an NFS or CSI volume of the pod may be mounted.
   var hasMounts = false
@@ -25,7 +25,8 @@ public struct PodReport: Equatable, Sendable {
     self.status = status
   }
 
-  /// Shaped as the core/v1 Pod whose status it is; `desiredRevision` stands beside the status.
+  /// The report in the form of a core/v1 Pod, with the additional top-level field
+  /// `desiredRevision`.
   public var json: JSONValue {
     var object = JSONObject()
     object["apiVersion"] = "v1"
@@ -48,7 +49,7 @@ extension PodStatus {
     object["phase"] = .string(phase.rawValue)
     if !reason.isEmpty { object["reason"] = .string(reason) }
     if !message.isEmpty { object["message"] = .string(message) }
-    // The lists that hold the same are the status reconciler's to add.
+    // The status reconciler adds the lists for a single address.
     for (field, list, all) in [
       ("hostIP", "hostIPs", hostAddresses), ("podIP", "podIPs", addresses),
     ] {
@@ -115,7 +116,7 @@ extension PodStatus.ContainerStatus {
     case .terminated(let exit):
       object["state"] = ["terminated": exit.json]
     case .neverStarted:
-      // As the kubelet tells of a pod that is deleted before its containers begin.
+      // The kubelet's status for a pod that is deleted before its containers start.
       object["state"] = [
         "terminated": [
           "exitCode": 137, "reason": .string(ContainerExit.Reason.unknown.rawValue),
@@ -129,7 +130,7 @@ extension PodStatus.ContainerStatus {
 }
 
 extension ResourceLimits {
-  /// core/v1 ResourceList; nil where it would be empty.
+  /// The limits as a core/v1 ResourceList, or nil if it would be empty.
   fileprivate var resourceList: JSONValue? {
     var list = JSONObject()
     list["cpu"] = cpuMillicores.map { .string("\(Quantity(milli: $0))") }

@@ -1,11 +1,12 @@
-/// Why something has to wait, as a pod's status tells it: in one word and in one sentence.
+/// Why a container or a resize is waiting, as shown in the pod status: a one-word reason and a
+/// message.
 public struct WaitingReason: Equatable, Sendable {
   public var reason: String
   public var message: String
 }
 
 extension WaitingReason {
-  /// The node cannot make a container of what the pod says; the reason is the kubelet's.
+  /// The kubelet's reason for a pod spec from which the node cannot create a container.
   init(_ error: PodError, of runtime: RuntimeClass) {
     self.init(reason: "CreateContainerConfigError", message: error.message(of: runtime))
   }

@@ -1,23 +1,23 @@
 import Base
 import HTTP
 
-/// One of the ways in which Kubernetes' clients put several streams on one connection.
+/// One of the protocols with which Kubernetes clients multiplex streams over one connection.
 struct ChannelProtocol: Hashable, Sendable {
   let transport: Transport
-  /// The generation of `channel.k8s.io`: 3 added SPDY's stream of terminal sizes, 4 the exit code,
-  /// and 5 the end of input over WebSocket.
+  /// The version of `channel.k8s.io`: 3 added SPDY's terminal size stream, 4 the exit code, and 5
+  /// the end of input over WebSocket.
   let version: Int
 
   enum Transport: Hashable {
     /// Each WebSocket message begins with the number of its stream.
     case channels
-    /// The same in text: the number is a digit, and the rest is base64.
+    /// Like `channels`, but as text: the number is a digit, and the rest is base64.
     case textChannels
     case spdy
-    /// The bytes of SPDY travel in WebSocket messages.
+    /// SPDY, tunneled in WebSocket messages.
     case tunnelledSPDY
 
-    /// Whether the client opens its streams, or they have fixed numbers from the start.
+    /// Whether the client opens its streams. Otherwise they have fixed numbers from the start.
     var opensStreams: Bool { self == .spdy || self == .tunnelledSPDY }
   }
 
@@ -46,7 +46,7 @@ struct ChannelProtocol: Hashable, Sendable {
     ("portforward.k8s.io", ChannelProtocol(.spdy)),
   ]
 
-  /// Takes the first of the client's offers that serves, and words the answer's fields.
+  /// Selects the first supported protocol that the client offers, and returns the response headers.
   static func negotiate(
     _ fields: HeaderFields, for purpose: StreamPurpose, sha1: (Bytes) -> Bytes
   ) throws(AgentPortError) -> (dialect: ChannelProtocol, answer: HeaderFields) {

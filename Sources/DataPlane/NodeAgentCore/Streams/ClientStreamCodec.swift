@@ -1,7 +1,8 @@
 import Base
 import HTTP
 
-/// Turns a client's bytes into events of its streams, and commands into bytes, in one dialect.
+/// Decodes a client's bytes to stream events, and encodes commands as bytes, in one stream
+/// protocol.
 struct ClientStreamCodec: Sendable {
   private let streamProtocol: ChannelProtocol
   private var messages = WebSocketReader(messageBytesMax: messageBytesMax)
@@ -13,14 +14,14 @@ struct ClientStreamCodec: Sendable {
   /// The results of one read.
   struct ReadResult {
     var events: [ClientStreamEvent] = []
-    /// Answers that the carrier gives by itself, as to pings.
+    /// Responses at the transport level, such as to pings.
     var replies: [Bytes] = []
     var closeReason: StreamSession.CloseReason?
   }
 
-  /// A kubelet takes as much. Some clients send a whole archive as one message.
+  /// The kubelet's limit. Some clients send a whole archive as one message.
   private static let messageBytesMax = 32 << 20
-  /// From version 5 on, a message on this channel names another that has ended.
+  /// From version 5 on, a message on this channel names another channel that was closed.
   private static let closingChannel: UInt8 = 255
   private static let firstDigit = UInt8(ascii: "0")
 
@@ -82,7 +83,7 @@ struct ClientStreamCodec: Sendable {
     do {
       while result.closeReason == nil, let frame = try frames.next(from: &input) {
         switch frame {
-        // A client's numbers are odd and rise (SPDY/3.1 §2.3.2), so none is ever used twice.
+        // A client's stream IDs are odd and increasing (SPDY/3.1 §2.3.2), so none is reused.
         case .open(let stream, _, _) where stream.isMultiple(of: 2) || stream <= latestStream:
           result.closeReason = .badStreamNumber
         case .open(let stream, let fields, let isLast):
@@ -104,7 +105,7 @@ struct ClientStreamCodec: Sendable {
 
   // MARK: - To the client
 
-  /// Returns what is to be sent: nothing, where the dialect cannot say it.
+  /// Returns the bytes to send, or nothing if the protocol cannot express the command.
   mutating func write(_ command: ClientStreamCommand) -> [Bytes] {
     switch command {
     case .accept(let stream): encode(.accept(stream: stream))

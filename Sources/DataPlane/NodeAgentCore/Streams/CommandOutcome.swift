@@ -1,12 +1,12 @@
 import Base
 import JSON
 
-/// The end of an `exec` or an `attach`, as a client reads it on the error stream.
+/// The result of an `exec` or `attach`, as sent to the client on the error stream.
 enum CommandOutcome {
   case exited(code: Int32)
   case failed(String)
 
-  /// Returns a Status from version 4 on. Older clients get a message, or for success nothing.
+  /// Returns a Status from version 4 on. Older clients get a message, or nothing on success.
   func encoded(version: Int) -> Bytes? {
     version >= 4 ? Bytes(status.text()) : status["message"]?.string.map { Bytes($0) }
   }

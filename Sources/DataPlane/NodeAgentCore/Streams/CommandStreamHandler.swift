@@ -1,9 +1,9 @@
 import Base
 import HTTP
 
-// gathering ──all streams are open──▶ running ──the supervisor tells the end──▶ finished
+// openingStreams ──all streams are open──▶ running ──the supervisor reports the exit──▶ finished
 
-/// Joins the streams of an `exec` or an `attach` to a session with the pod's supervisor.
+/// Connects the streams of an `exec` or `attach` to a session with the pod's supervisor.
 struct CommandStreamHandler: SessionStreamHandler {
   private let request: StreamRequest
   private let streamProtocol: ChannelProtocol
@@ -14,7 +14,7 @@ struct CommandStreamHandler: SessionStreamHandler {
   private var sizes = TerminalSizeReader()
   private var hasInputEnded = false
 
-  /// The names are SPDY's stream types, and the order is that of WebSocket's channels.
+  /// The raw values are SPDY's stream types, in the order of the WebSocket channels.
   private enum Role: String, CaseIterable {
     case stdin, stdout, stderr
     case outcome = "error"
@@ -22,7 +22,7 @@ struct CommandStreamHandler: SessionStreamHandler {
   }
 
   private enum State {
-    /// `pending` holds frames for the supervisor from streams that were opened before the others.
+    /// `pending` buffers the frames for the supervisor until all streams are open.
     case openingStreams(pending: [UInt8])
     case running
     case finished
@@ -40,7 +40,7 @@ struct CommandStreamHandler: SessionStreamHandler {
   mutating func start(into actions: inout [StreamAction]) {
     guard !streamProtocol.transport.opensStreams else { return }
     streams = zip(Role.allCases, 0...).filter { isRequested($0.0) }
-    // Clients take an empty message on the first channel that they read as the sign of the start.
+    // Clients treat an empty message on the first channel that they read as the start signal.
     send(Bytes(), as: [.stdout, .stderr].first(where: isRequested) ?? .outcome, &actions)
     startIfAllOpen(&actions)
   }
@@ -127,14 +127,16 @@ struct CommandStreamHandler: SessionStreamHandler {
     switch frame {
     case .output(let bytes): send(bytes, as: .stdout, &actions)
     case .errors(let bytes): send(bytes, as: .stderr, &actions)
-    // After an attach kubectl reads the exit code from the pod; here it would mean a failed attach.
+    // After an attach, kubectl reads the exit code from the pod. Here it would indicate a failed
+    // attach.
     case .exited(let code): finish(.exited(code: request.command.isEmpty ? 0 : code), &actions)
     case .failed(let reason): finish(failure(reason), &actions)
     case .open, .input, .inputEnd, .resize, .kill: break
     }
   }
 
-  /// Over SPDY kubectl takes a connection that ends without a word for success.
+  /// Reports a failure, because over SPDY kubectl treats a connection that closes without a status
+  /// as a success.
   mutating func interrupt(because reason: String, into actions: inout [StreamAction]) {
     finish(failure(reason), &actions)
   }

@@ -1,6 +1,6 @@
 public import Base
 
-/// Numbers a session's links, which are its connections into the pod.
+/// Identifies one of a session's links, which are its connections into the pod.
 public struct LinkID: Hashable, Sendable {
   let number: UInt32
 
@@ -9,29 +9,29 @@ public struct LinkID: Hashable, Sendable {
   }
 }
 
-/// The far end of a link.
+/// The destination of a link.
 public enum LinkTarget: Hashable, Sendable {
   case supervisor
   /// A TCP port of the pod's localhost.
   case port(UInt16)
 }
 
-/// Something that the shell does with a link.
+/// An operation that the I/O layer performs on a link.
 public enum LinkCommand: Hashable, Sendable {
-  /// The other commands may follow before the connection stands.
+  /// Other commands may follow before the connection is established.
   case connect(LinkTarget)
   case send(Bytes)
-  /// Sends no more, and goes on reading for a while.
+  /// Half-closes the link, and continues to read for a while.
   case endOutput
-  /// Ends the link behind what was sent; no event follows.
+  /// Closes the link after the pending data. No event follows.
   case disconnect
 }
 
-/// Something that happened on a link.
+/// An event on a link.
 public enum LinkEvent: Hashable, Sendable {
   case unreachable(reason: String)
   case received(Bytes)
-  /// The far end sends no more, and may still read.
+  /// The peer has half-closed the link: it sends no more, but may still read.
   case ended
   case closed
 }

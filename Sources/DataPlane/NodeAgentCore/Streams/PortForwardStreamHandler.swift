@@ -1,14 +1,15 @@
 import Base
 import HTTP
 
-/// Joins pairs of streams to TCP connections into the pod: one stream carries the data, and the
-/// other the reason if no connection can be made.
+/// Connects pairs of streams to TCP connections into the pod. One stream carries the data, and the
+/// other the error if the connection fails.
 struct PortForwardStreamHandler: SessionStreamHandler {
-  /// Over plain channels each port of the request has one connection, and no other ever follows.
+  /// With WebSocket channels, each requested port has exactly one connection.
   private let fixedPorts: [UInt16]
-  /// Error streams by the name of their pair. Clients open the data stream second.
+  /// The error streams that have no data stream yet, by request ID. Clients open the data stream
+  /// second.
   private var unpaired: [Bytes: UInt32] = [:]
-  /// The key is the number of the data stream, which the link has too.
+  /// The connections by data stream ID, which is also the link ID.
   private var connections: [UInt32: Connection] = [:]
 
   private struct Connection {
@@ -91,10 +92,11 @@ struct PortForwardStreamHandler: SessionStreamHandler {
       let message = "error forwarding port \(connection.port) to pod: \(reason)"
       actions.append(.client(.send(connection.errorStream, Bytes(message))))
       remove(stream, &actions)
-    // Plain channels cannot tell that one direction has ended.
+    // WebSocket channels cannot signal a half-close.
     case .ended where !connection.hasClientClosed && fixedPorts.isEmpty:
       endStreams(stream, &actions)
-    // A broken connection is no error to tell: kubectl would give up all the others with it.
+    // A broken connection is not reported as an error, because kubectl would close all other
+    // connections too.
     case .ended, .closed: remove(stream, &actions)
     }
   }

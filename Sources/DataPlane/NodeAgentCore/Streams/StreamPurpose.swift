@@ -1,7 +1,7 @@
 import Base
 public import HTTP
 
-/// An answer in plain words to a request that begins no session.
+/// A plain-text error response to a request on the agent's port.
 public struct AgentPortError: Error, Equatable, Sendable {
   public let status: StatusCode
   public let text: String
@@ -12,14 +12,14 @@ public struct AgentPortError: Error, Equatable, Sendable {
   }
 }
 
-/// The thing that a client wants of a pod, read from the query that a kubelet would get.
+/// The operation that a client requests on a pod, parsed from a query in the kubelet's format.
 public enum StreamPurpose: Equatable, Sendable {
   /// Runs a command in a container, or attaches to one.
   case command(StreamRequest)
-  /// Connects to ports of the pod. Clients that speak SPDY name them later.
+  /// Connects to ports of the pod. SPDY clients specify them later.
   case portForward(ports: [UInt16])
 
-  /// A port takes two channels, and the digits of a base64 message's channel are ASCII.
+  /// Each port uses two channels, and the channel of a base64 message must be an ASCII character.
   private static let portsMax = 40
 
   public static func exec(in container: String, _ query: URLQuery) throws(AgentPortError) -> Self {

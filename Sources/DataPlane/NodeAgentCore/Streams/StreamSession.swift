@@ -1,37 +1,38 @@
 public import Base
 public import HTTP
 
-//                                     ┌─ CommandConversation ◀─▶ a link to the supervisor
-// client ◀─ bytes ─▶ ClientWire ◀─────┤
-//                                     └─ ForwardConversation ◀─▶ a link for each TCP connection
+//                                      ┌─ CommandStreamHandler ◀─▶ a link to the supervisor
+// client ◀─ bytes ─▶ ClientStreamCodec ◀┤
+//                                      └─ PortForwardStreamHandler ◀─▶ a link per TCP connection
 
-/// One `exec`, `attach` or `port-forward`, from the request's fields to the connection's end.
+/// The state machine of one `exec`, `attach` or `port-forward`, from the request headers until the
+/// connection closes.
 ///
-/// It queues nothing: the shell slows one side down by not reading from it.
+/// It has no queue: the I/O layer applies backpressure by not reading from one side.
 public struct StreamSession: Sendable {
-  /// The fields of the answer with status 101.
+  /// The headers of the 101 response.
   public let responseHeaders: HeaderFields
-  /// Whether all has been said. The client then hangs up first: if this side did, a ping of a slow
-  /// reader would draw a TCP reset, which destroys the output that is still on its way.
+  /// Whether all data has been sent. The client must then close first. Otherwise a slow reader's
+  /// ping would trigger a TCP reset, which discards the output that is still in transit.
   public private(set) var isFinished = false
   private var codec: ClientStreamCodec
   private var handler: any SessionStreamHandler
   private var isClosed = false
 
   public enum Event: Hashable, Sendable {
-    /// The answer has been sent.
+    /// The 101 response has been sent.
     case switched
     case received(Bytes)
     case link(LinkID, LinkEvent)
-    /// This side ends the session before its time.
+    /// The server ends the session early.
     case interrupted(reason: String)
   }
 
   public enum Effect: Hashable, Sendable {
-    /// One whole message or frame for the client.
+    /// One complete message or frame for the client.
     case send(Bytes)
     case link(LinkID, LinkCommand)
-    /// Ends the client's connection and all links. It is the last effect.
+    /// Closes the client's connection and all links. It is the last effect.
     case close(CloseReason)
   }
 
@@ -55,7 +56,7 @@ public struct StreamSession: Sendable {
     }
   }
 
-  /// Agrees on a dialect by the request's fields. WebSocket's handshake needs `sha1`.
+  /// Negotiates a protocol from the request headers. The WebSocket handshake needs `sha1`.
   public init(
     _ purpose: StreamPurpose, fields: HeaderFields, sha1: (Bytes) -> Bytes
   ) throws(AgentPortError) {

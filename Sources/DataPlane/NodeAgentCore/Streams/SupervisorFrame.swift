@@ -1,6 +1,6 @@
 public import Base
 
-/// A wish to run a command in a container, or to attach to the container's own streams.
+/// A request to run a command in a container, or to attach to the container's standard streams.
 public struct StreamRequest: Equatable, Sendable {
   public var container: String
   /// Empty to attach.
@@ -23,14 +23,14 @@ public struct StreamRequest: Equatable, Sendable {
   }
 }
 
-/// A message on a pod's `streams` socket, which takes one connection for each session:
+/// A message on a pod's `streams` socket, which accepts one connection for each session:
 ///
 ///     client:      open (input | resize | inputEnd)* kill?
 ///     supervisor:  (output | errors)* (exited | failed)
 ///
-/// The client closes the connection, so that no output is cut off however slowly it reads. A frame
-/// is one byte for its kind, four for its payload's length (big-endian), and the payload.
-/// Supervisors outlive the upgrade of their agent, so a kind never changes its meaning.
+/// The client closes the connection, so that no output is lost even if it reads slowly. A frame
+/// consists of a one-byte kind, a four-byte payload length (big-endian), and the payload.
+/// Supervisors keep running across agent upgrades, so a kind never changes its meaning.
 public enum SupervisorFrame: Equatable, Sendable {
   case open(StreamRequest)
   case input(Bytes)
@@ -38,14 +38,14 @@ public enum SupervisorFrame: Equatable, Sendable {
   case resize(columns: UInt16, rows: UInt16)
   case output(Bytes)
   case errors(Bytes)
-  /// The command ended, or the container that the client was attached to.
+  /// The command, or the container that the client was attached to, has exited.
   case exited(code: Int32)
   case failed(String)
   /// Kills the command, which otherwise outlives its client. An older supervisor ends the session
   /// at this unknown frame, with the same result.
   case kill
 
-  /// A reader refuses longer payloads.
+  /// A reader rejects longer payloads.
   public static let payloadBytesMax = 4 << 20
 
   fileprivate enum Kind: UInt8 {
@@ -114,7 +114,7 @@ public enum SupervisorFrame: Equatable, Sendable {
   }
 }
 
-/// Cuts a stream of bytes into frames, wherever its pieces end.
+/// Splits a byte stream into frames. The input may be divided anywhere.
 public struct SupervisorFrameReader: Sendable {
   private var pending = ByteBuffer()
 
@@ -137,7 +137,7 @@ public struct SupervisorFrameReader: Sendable {
 
   public init() {}
 
-  /// Takes the next piece and answers the frames that it completes.
+  /// Appends bytes, and returns the frames that they complete.
   public mutating func read(_ bytes: Bytes) throws(Failure) -> [SupervisorFrame] {
     pending.write(bytes)
     var rest = pending.bytes

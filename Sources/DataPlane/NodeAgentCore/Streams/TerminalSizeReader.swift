@@ -1,14 +1,15 @@
 import Base
 import JSON
 
-/// Reads a stream of objects such as `{"Width":80,"Height":24}`, however it is cut.
+/// Parses a stream of objects such as `{"Width":80,"Height":24}`. The input may be divided
+/// anywhere.
 struct TerminalSizeReader: Sendable {
   private var unfinished: [UInt8] = []
 
   private static let bufferBytesMax = 256
   private static let objectEnd = UInt8(ascii: "}")
 
-  /// Returns the last size that these bytes complete, unless it cannot be read.
+  /// Returns the last size that these bytes complete, or nil if it is invalid.
   mutating func latest(with bytes: Bytes) -> (columns: UInt16, rows: UInt16)? {
     var objects = (unfinished + bytes.array).suffix(Self.bufferBytesMax)
       .split(separator: Self.objectEnd, omittingEmptySubsequences: false)
@@ -18,7 +19,7 @@ struct TerminalSizeReader: Sendable {
     guard let size = try? JSONValue(parsing: Bytes(Array(text) + [Self.objectEnd])) else {
       return nil
     }
-    // Go reads names in either case, and clients rely on it.
+    // Go matches JSON keys case-insensitively, and clients rely on it.
     guard let width = (size["Width"] ?? size["width"])?.int64,
       let height = (size["Height"] ?? size["height"])?.int64
     else { return nil }

@@ -1,20 +1,20 @@
 public import Base
 public import HTTP
 
-/// Carries a container's log over a WebSocket, as browsers ask for it: one stream, one way.
+/// Encodes a container's log for a WebSocket, as browsers request it: one stream in one direction.
 public struct WebSocketLogCodec: Sendable {
-  /// The fields of the answer with status 101.
+  /// The headers of the 101 response.
   public let responseHeaders: HeaderFields
   private let isText: Bool
   private var messages = WebSocketReader(messageBytesMax: 64 << 10)
 
-  /// The message behind the log's last part.
+  /// The message that follows the last part of the log.
   public static let end = WebSocketMessage.close().encoded
 
   private static let binary = "binary.k8s.io"
   private static let text = "base64.binary.k8s.io"
 
-  /// Returns nil where the request's fields ask for no WebSocket.
+  /// Returns nil if the request is not a WebSocket upgrade.
   public init?(_ fields: HeaderFields, sha1: (Bytes) -> Bytes) {
     guard let handshake = WebSocketHandshake(fields) else { return nil }
     let chosen = handshake.subprotocols.first { $0 == Self.binary || $0 == Self.text }
@@ -26,13 +26,13 @@ public struct WebSocketLogCodec: Sendable {
     WebSocketMessage(isText ? .text : .binary, isText ? Bytes(Base64.encode(part)) : part).encoded
   }
 
-  /// Takes the client's bytes, of which only pings and the end mean something.
+  /// Processes the client's bytes. Only ping and close messages have an effect.
   public mutating func read(_ bytes: Bytes) -> (reply: Bytes, isLast: Bool) {
     var (input, reply) = (bytes, Bytes())
     do {
       while let message = try messages.next(from: &input) {
         if message.kind == .close { return (Self.end, true) }
-        // It is enough to answer the latest ping (RFC 6455 §5.5.3).
+        // It is enough to respond to the latest ping (RFC 6455 §5.5.3).
         if message.kind == .ping { reply = WebSocketMessage(.pong, message.payload).encoded }
       }
       return (reply, false)

@@ -1,30 +1,32 @@
 public import Base
 
-/// What a pod's supervisor is to do, written by the agent as a whole and durably. Orders are
-/// levels, not events: reading them twice, late or after a crash does no harm, because a container
-/// is started only while the recorded attempt is lower than the ordered one.
+/// The desired state of a pod's containers, which the agent writes atomically and durably for the
+/// pod's supervisor. It is level-triggered: reading it twice, late or after a crash is harmless,
+/// because a container is started only while its observed attempt is lower than the desired one.
 public struct DesiredPodState: Hashable, Sendable {
-  /// Counts the orders of this pod upward; the supervisor echoes it in its record.
+  /// Increases with each change. The supervisor copies it to the observed state.
   public var generation: Int64
   public var containers: [DesiredContainerState]
-  /// Nothing more will be ordered soon: the supervisor ends when none of its processes runs.
+  /// Whether no more containers will be started soon. The supervisor then exits when none is
+  /// running.
   public var isReleased: Bool
-  /// The node has given the pod up, for ever; of no concern to the supervisor.
+  /// Set if the node has permanently failed the pod. The supervisor ignores it.
   @IndirectOptional public var failure: PodFailure?
-  /// Where containers are started; nil for processes of the host.
+  /// The sandbox in which containers start; nil for host processes.
   @IndirectOptional public var sandbox: Sandbox?
-  /// The pod's addresses as the network told them; empty where it has its host's.
+  /// The addresses that the network assigned to the pod; empty if it uses the host network.
   public var addresses: [String] = []
-  /// When the node took a pod of containers: its deadline counts from then.
+  /// When the node admitted a pod that runs as containers. Its active deadline counts from this
+  /// time.
   public var admittedAt: WallTime?
-  /// The resources of all containers together; they may change while these run.
+  /// The total resources of all containers. They may change while the containers run.
   public var resources = PodResources()
   /// See `Pod.oomOverride`.
   var oomOverride: PodResources.QoSClass?
   /// The limit on the pod's processes and threads, applied when a container starts.
   public var pidsMax: Int64?
 
-  /// The class that decides the containers' OOM scores.
+  /// The QoS class that determines the containers' OOM scores.
   public var oomQoSClass: PodResources.QoSClass { oomOverride ?? resources.qosClass }
 
   public init(generation: Int64, containers: [DesiredContainerState], isReleased: Bool = false) {
@@ -38,11 +40,11 @@ public struct DesiredPodState: Hashable, Sendable {
   }
 }
 
-/// Why a node gave a pod up, as its status tells it: in one word and in one sentence.
+/// Why a node rejected or failed a pod, as shown in its status: a one-word reason and a message.
 public struct PodFailure: Hashable, Sendable {
   public var reason: String
   public var message: String
-  /// Set where the cause lies with the node, and not with the pod.
+  /// Set if the cause is the node, not the pod.
   public var disruption: DisruptionSettings?
 
   public init(reason: String, message: String, disruption: DisruptionSettings? = nil) {
@@ -51,28 +53,31 @@ public struct PodFailure: Hashable, Sendable {
     self.disruption = disruption
   }
 
-  /// The kubelet's words (active_deadline.go).
+  /// The kubelet's reason and message (active_deadline.go).
   public static let deadlineExceeded = PodFailure(
     reason: "DeadlineExceeded",
     message: "Pod was active on the node longer than the specified deadline")
 }
 
-/// The order for one container.
+/// The desired state of one container.
 public struct DesiredContainerState: Hashable, Sendable {
   public var spec: ContainerSpec
-  /// 1 for the first start, one more for each later one.
+  /// The attempt number: 1 for the first start, incremented for each restart.
   public var attempt: Int
-  /// Restarts in a row without a long enough run between them: the back-off's exponent.
+  /// The number of consecutive restarts without a long enough run between them. It is the backoff
+  /// exponent.
   public var consecutiveRestarts: Int
-  /// The attempt is to end (or, not yet begun, is not to begin).
+  /// Set if the attempt must stop, or must not start if it has not started yet.
   public var stop: Stop?
 
-  /// SIGTERM now, SIGKILL after the grace period in milliseconds; 0 kills at once.
+  /// A request to send SIGTERM now and SIGKILL after the grace period. A period of 0 kills
+  /// immediately.
   public struct Stop: Hashable, Sendable {
     public var graceMilliseconds: Int64
-    /// The orders that first said so: a record of this generation or later has taken it up.
+    /// The generation that first requested the stop. An observed state of this generation or later
+    /// reflects it.
     public var generation: Int64
-    /// A probe failed: the pod's policy says whether it is started again, as after any end.
+    /// Whether a probe failed. The restart policy then decides about a restart, as after any exit.
     public var isProbeFailure: Bool
 
     public init(graceMilliseconds: Int64, generation: Int64, isProbeFailure: Bool = false) {
@@ -82,8 +87,8 @@ public struct DesiredContainerState: Hashable, Sendable {
     }
   }
 
-  /// It was told to end for no fault of its own: where it is wanted again, it is started again,
-  /// whatever the pod's policy.
+  /// Whether the container was stopped without a probe failure. If it is needed again, it is
+  /// restarted regardless of the restart policy.
   var isStoppedWithoutFailure: Bool { stop.map { !$0.isProbeFailure } ?? false }
 
   public init(spec: ContainerSpec, attempt: Int, consecutiveRestarts: Int = 0, stop: Stop? = nil) {
@@ -94,12 +99,12 @@ public struct DesiredContainerState: Hashable, Sendable {
   }
 }
 
-/// What a pod's supervisor did, written by it alone, durably before a process starts and after it
-/// ended.
+/// The observed state of a pod's containers. Only the supervisor writes it, durably, before a
+/// process starts and after it exits.
 public struct ObservedPodState: Hashable, Sendable {
-  /// The orders that this record has taken up.
+  /// The generation of the desired state that the supervisor has processed.
   public var generation: Int64
-  /// When the pod's first process began; it never changes afterwards.
+  /// When the pod's first process started. It never changes afterwards.
   public var firstStart: WallTime?
   public var containers: [ObservedContainerState]
 
@@ -116,17 +121,17 @@ public struct ObservedPodState: Hashable, Sendable {
   }
 }
 
-/// What is known of one container.
+/// The observed state of one container.
 public struct ObservedContainerState: Hashable, Sendable {
   public var name: String
   public var state: State
-  /// How the attempt before this one ended.
+  /// The exit status of the previous attempt.
   @IndirectOptional public var previous: ContainerExit?
-  /// The name that runc knows the last attempt by; empty for a process of the host.
+  /// The runtime's ID for the last attempt; empty for a host process.
   public var runtimeID = ""
-  /// The resources that are in force; nil for a process of the host.
+  /// The applied resources; nil for a host process.
   public var resources: ContainerResources?
-  /// Why the ordered resources are not in force. The supervisor tries again by itself.
+  /// Why the desired resources could not be applied. The supervisor retries automatically.
   public var resizeFailure: String?
 
   public enum State: Hashable, Sendable {
@@ -140,7 +145,7 @@ public struct ObservedContainerState: Hashable, Sendable {
     self.previous = previous
   }
 
-  /// Nil once the last attempt has ended.
+  /// The running process, or nil if the last attempt has exited.
   public var running: RunningProcess? {
     if case .running(let process) = state { process } else { nil }
   }
@@ -153,12 +158,12 @@ public struct ObservedContainerState: Hashable, Sendable {
   }
 }
 
-/// A process named so that no other process can be taken for it: by pid and by start time.
+/// Identifies a process by PID, start time and boot ID, which is safe against PID reuse.
 public struct ProcessIdentity: Hashable, Sendable {
   public var pid: Int32
   /// Clock ticks since boot, field 22 of /proc/PID/stat.
   public var startTicks: UInt64
-  /// The kernel's boot id: after a reboot the pair above may come again.
+  /// The kernel's boot ID, because the same PID and start time may recur after a reboot.
   public var boot: String
 
   public init(pid: Int32, startTicks: UInt64, boot: String) {
@@ -180,36 +185,37 @@ public struct RunningProcess: Hashable, Sendable {
   }
 }
 
-/// How one attempt ended.
+/// The exit status of one container attempt.
 public struct ContainerExit: Hashable, Sendable {
   public var attempt: Int
-  /// The exit status, or 128 + the signal's number, as shells and Kubernetes count.
+  /// The exit code, or 128 plus the signal number, as in shells and Kubernetes.
   public var code: Int32
-  /// The signal that ended it; 0 for none.
+  /// The signal that terminated the process, or 0.
   public var signal: Int32
   public var reason: Reason
   public var message: String
   public var startedAt: WallTime
   public var finishedAt: WallTime
-  /// By the monotonic clock; 0 where it is not known.
+  /// The run time by the monotonic clock, or 0 if it is unknown.
   public var ranMilliseconds: Int64
-  /// It is nil where nobody has measured it.
+  /// Nil if it was not measured.
   public var resourceUsage: AttemptUsage?
 
-  /// Spelled as Kubernetes spells `terminated.reason`.
+  /// The values of Kubernetes' `terminated.reason`.
   public enum Reason: String, Sendable {
     case completed = "Completed"
     case error = "Error"
     case outOfMemory = "OOMKilled"
     /// The command could not be executed at all.
     case startError = "StartError"
-    /// It ended while nobody watched, so that its code is not known; reported as 137.
+    /// The exit was not observed, so the code is unknown and reported as 137.
     case unknown = "ContainerStatusUnknown"
-    /// The node went down under it, in order or not: its code, even 0, says nothing of its work.
+    /// The node shut down or crashed. Even the exit code 0 does not mean that the container
+    /// completed.
     case nodeShutdown = "NodeShutdown"
   }
 
-  /// Whether the work is not done.
+  /// Whether the container did not complete successfully.
   public var isFailure: Bool { code != 0 || reason == .nodeShutdown }
 
   public init(

@@ -1,11 +1,11 @@
 public import Base
 
 extension ObservedPodState {
-  /// Replaces a lost record. Every ordered attempt may have started, so each counts as exited with
-  /// an unknown status, and the restart policy decides what follows.
+  /// Rebuilds a lost observed state. Every desired attempt may have started, so each counts as
+  /// exited with an unknown status, and the restart policy decides what follows.
   ///
-  /// `lastExit` returns a container's last noted exit. It is known to be that of the ordered attempt
-  /// only if the pod has finished.
+  /// `lastExit` returns a container's last recorded exit. That is known to belong to the desired
+  /// attempt only if the pod has finished.
   public init(
     rebuiltFrom desiredState: DesiredPodState?, at now: WallTime,
     lastExit: (String) -> ProcessExitStatus?

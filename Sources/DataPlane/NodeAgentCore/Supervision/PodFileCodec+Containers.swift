@@ -1,7 +1,7 @@
 import ImageStoreCore
 import JSON
 
-// The parts of a pod's orders that processes of the host do without.
+// Encodes the parts of a pod's desired state that apply only to containers, not to host processes.
 
 extension OCIContainer {
   var json: JSONValue {

@@ -1,21 +1,21 @@
 public import Base
 import JSON
 
-/// Why a file of this node's own folder cannot be used.
+/// An error in decoding one of the node agent's state files.
 public enum PodFileError: Error, Equatable, Sendable {
   case notJSON(String)
-  /// `format` names what was expected, with its version.
+  /// `expected` is the name and version of the expected format.
   case otherFormat(expected: String)
   case invalid(field: String)
 }
 
-/// A desired pod as the agent keeps it, so that it goes on without the store.
+/// The agent's on-disk copy of a desired pod object, which lets it operate without the store.
 public struct StoredPodSpec: Hashable, Sendable {
   /// The mod revision of the key.
   public var revision: Int64
-  /// The key was deleted: the pod is only here to be stopped.
+  /// Whether the pod's key was deleted from the store. The pod is kept only to be stopped.
   public var isKeyDeleted: Bool
-  /// The value as it was stored, whether or not it can be run.
+  /// The pod object exactly as in the store, whether or not it is valid.
   public var value: Bytes
 
   public init(revision: Int64, isKeyDeleted: Bool = false, value: Bytes) {
@@ -115,7 +115,7 @@ extension DesiredContainerState {
       if stop.isProbeFailure { members["failure"] = true }
       object["stop"] = .object(members)
     }
-    // A release that knows no containers misses `arguments`, and so runs nothing on the host.
+    // A release without container support finds no `arguments`, and so runs nothing on the host.
     object[spec.oci == nil ? "arguments" : "command"] = .array(spec.arguments.map { .string($0) })
     if let oci = spec.oci { object["oci"] = oci.json }
     object["environment"] = .array(

@@ -1,9 +1,9 @@
 import Base
 
-/// Decides when the control groups of running containers are brought to the ordered resources.
+/// Decides when to apply the desired resources to the cgroups of running containers.
 struct PodResizer: Sendable {
-  /// The resources of the pod's own group. Nil where nobody knows how far the last resize came: it
-  /// failed, or its supervisor was lost.
+  /// The resources of the pod's cgroup. Nil if they are unknown, because the last resize failed or
+  /// its supervisor was lost.
   var applied: PodResources?
   private var inProgress: Sizes?
   private var lastFailure: (sizes: Sizes, retry: Instant)?
@@ -13,10 +13,10 @@ struct PodResizer: Sendable {
     var containers: [String: ContainerResources] = [:]
   }
 
-  /// A limit below the memory in use is refused, and may fit a little later.
+  /// A limit below the current memory usage is rejected, but may succeed later.
   private static let retryDelay = Duration.seconds(5)
 
-  /// The effect that is due now, if there is one.
+  /// Returns the effect that is due now, if any.
   mutating func plan(
     _ desiredState: DesiredPodState, _ observedState: ObservedPodState, now: Instant
   ) -> PodSupervision.Effect? {

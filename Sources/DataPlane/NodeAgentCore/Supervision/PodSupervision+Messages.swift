@@ -1,51 +1,51 @@
 public import Base
 
-/// The events that a supervision takes, and the effects that it answers with.
+/// The input events and output effects of the supervisor's state machine.
 extension PodSupervision {
   public enum Event: CoreEvent, Hashable, Sendable {
-    /// Comes first and once, with the host's present boot and with everything that an earlier
-    /// supervisor left, by container.
+    /// The first event, with the current boot ID and the state of each container that an earlier
+    /// supervisor left.
     case start(boot: String, found: [String: RecoveredContainer] = [:])
     case desiredStateChanged(DesiredPodState)
-    /// The process exists and waits at its gate.
+    /// The process exists and is paused before exec.
     case spawned(name: String, attempt: Int, ProcessIdentity, runtimeID: String = "")
-    /// The process could not be made, or its command could not be executed.
+    /// The process could not be created, or its command could not be executed.
     case startFailed(name: String, attempt: Int, message: String)
-    /// The end is nil where nobody saw it.
+    /// The exit status is nil if the exit was not observed.
     case exited(name: String, ProcessExitStatus?)
-    /// Answers `resize`.
+    /// The result of `resize`.
     case resized(failure: String?)
-    /// The node goes down: end everything within this grace, then end.
+    /// The node is shutting down: stop all containers within this grace period, and then exit.
     case shutdown(graceMilliseconds: Int64)
     case tick
   }
 
   public enum Effect: Hashable, Sendable {
-    /// Make the process and hold it before its first instruction.
+    /// Create the process, paused before exec.
     case spawn(ContainerSpec, attempt: Int)
-    /// Make the record durable; what follows waits for it.
+    /// Save the observed state durably, before any of the following effects.
     case save
-    /// Let the held process go. One that has begun already is not disturbed.
+    /// Let the paused process execute. It has no effect on a process that has already started.
     case unpause(name: String)
     case signal(name: String, StopSignal)
-    /// Kill and remove all that there is of the container, a spawn that is under way included. The
-    /// process is the one on record, if any is.
+    /// Kill and remove everything of the container, including a spawn in progress. The value is the
+    /// recorded process, if any.
     case cleanUp(name: String, ProcessIdentity?)
-    /// Put these resources in force, for the pod and for each container that runs.
+    /// Apply these resources to the pod and to each running container.
     case resize(PodResources, containers: [String: ContainerResources])
-    /// A `tick` is wanted, at this time at the latest; each step asks anew.
+    /// Deliver a `tick` no later than this time. Each step requests it again.
     case wake(at: Instant)
-    /// Nothing runs and nothing more is expected.
+    /// Exit, because nothing is running and nothing more is expected.
     case exit
   }
 
   /// The state in which a new supervisor finds a container.
   public enum RecoveredContainer: Hashable, Sendable {
-    /// The process on record lives, and is watched from now on.
+    /// The recorded process is running, and is now monitored.
     case alive
-    /// The process on record has ended, and somebody saw how.
+    /// The recorded process has exited with a known status.
     case exited(ProcessExitStatus)
-    /// Something lies there that cannot go on, such as a container that was never recorded.
+    /// Leftovers that cannot be resumed, such as a container that was never recorded.
     case needsCleanup
   }
 

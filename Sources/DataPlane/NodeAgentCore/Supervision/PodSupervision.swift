@@ -1,26 +1,28 @@
 public import Base
 
-/// A pod's supervisor as a value: orders and process events in, ordered effects out.
+/// The state machine of a pod's supervisor, without any I/O. It turns the desired state and process
+/// events into ordered effects.
 ///
-///     orders --> spawn (held at a gate) --> spawned --> save --> open the gate --> running
-///     running --> exited --> sweep what it left behind --> save --> (next attempt | end)
+///     desired state --> spawn (paused) --> spawned --> save --> unpause --> running
+///     running --> exited --> clean up --> save --> (next attempt | exit)
 ///
-/// A supervisor may be lost after any effect, and no attempt begins twice, because a gate is opened
-/// only for a process on record. The next supervisor finds each container in one of three states:
+/// A supervisor may crash after any effect, but no attempt starts twice, because a process is
+/// unpaused only after it is recorded. The next supervisor finds each container in one of three
+/// states:
 ///
-///     not on record          it never began: swept, and spawned anew
-///     on record and alive    adopted; its gate is opened, in case it still waits there
-///     on record and dead     swept, and its end recorded as far as anybody saw it
+///     not recorded          it never started: cleaned up, and spawned again
+///     recorded and alive    adopted, and unpaused in case it is still paused
+///     recorded and dead     cleaned up, and its exit status recorded if it is known
 public struct PodSupervision: Core, Sendable {
   public private(set) var observedState: ObservedPodState
   public private(set) var desiredState: DesiredPodState?
   private var runningContainers: [String: RunningState] = [:]
-  /// The orders that were told to spawn and have not been answered.
+  /// The containers whose spawn is in progress.
   private var starting: [DesiredContainerState] = []
-  /// The containers whose gates are opened behind this step's save.
+  /// The containers to unpause after this step's save.
   private var pendingUnpause: [String] = []
   private var resizer = PodResizer()
-  /// Overrules the orders once the node goes down.
+  /// Overrides the desired state once the node shuts down.
   private var shutdown: DesiredContainerState.Stop?
 
   /// The part of a running container's state that is lost with its supervisor.
@@ -42,10 +44,10 @@ public struct PodSupervision: Core, Sendable {
       if let due = resizer.plan(desiredState, observedState, now: moment.instant) {
         effects.append(due)
       }
-      // A spawn runs nothing yet, so it need not wait for the disk.
+      // A spawned process is still paused, so the spawn need not wait for the save.
       spawn(desiredState, into: &effects)
     }
-    // A pod's first orders go on record together with the outcome of their spawn.
+    // A pod's first generation is saved together with the result of its first spawn.
     let awaitsFirstSpawn = observedState.containers.isEmpty && !starting.isEmpty
     if observedState != saved, !awaitsFirstSpawn { effects.append(.save) }
     for name in pendingUnpause where runningContainers[name] != nil {
@@ -68,7 +70,7 @@ public struct PodSupervision: Core, Sendable {
     case .desiredStateChanged(let new):
       guard new.generation > desiredState?.generation ?? -1 else { return }
       desiredState = new
-      // A pod that has had no container yet needs no record.
+      // A pod that has had no container yet needs no observed state.
       if !new.containers.isEmpty || observedState != ObservedPodState() {
         observedState.generation = new.generation
       }
@@ -91,7 +93,7 @@ public struct PodSupervision: Core, Sendable {
         recordExit(name, exit, into: &effects)
       }
     case .exited(let name, let status):
-      // The spawn of this process may have been called off.
+      // The spawn of this process may have been canceled.
       guard let running = observedState[name]?.running else { return }
       recordExit(name, makeExit(of: name, running, status, at: moment), into: &effects)
     case .resized(let failure):
@@ -104,7 +106,7 @@ public struct PodSupervision: Core, Sendable {
     }
   }
 
-  // MARK: - After a lost supervisor
+  // MARK: - Recovery
 
   private mutating func recover(
     _ recovered: [String: RecoveredContainer], boot: String, at moment: Moment,
@@ -140,14 +142,15 @@ public struct PodSupervision: Core, Sendable {
       guard desired.attempt > observedState[name]?.attempt ?? 0, runningContainers[name] == nil,
         !starting.contains(where: { $0.spec.name == name })
       else { continue }
-      // The spawn of an only container sets the pod's resources as well.
+      // Spawning the only container also sets the pod's resources.
       if runningContainers.isEmpty && starting.isEmpty { resizer.applied = desiredState.resources }
       starting.append(desired)
       effects.append(.spawn(desired.spec, attempt: desired.attempt))
     }
   }
 
-  /// A record that has taken up a stop tells the agent that the attempt will never begin.
+  /// Cancels the spawns that are no longer desired. Once the observed generation covers a stop, the
+  /// agent assumes that the attempt never starts.
   private mutating func cancelSpawns(into effects: inout [Effect]) {
     for spawning in starting {
       let desired = desiredState?[spawning.spec.name]
@@ -157,7 +160,7 @@ public struct PodSupervision: Core, Sendable {
     }
   }
 
-  /// Nil where the spawn was called off before its answer came.
+  /// Returns nil if the spawn was canceled before it finished.
   private mutating func removeStarting(_ name: String, attempt: Int) -> DesiredContainerState? {
     let index = starting.firstIndex { $0.spec.name == name && $0.attempt == attempt }
     return index.map { starting.remove(at: $0) }
@@ -178,7 +181,7 @@ public struct PodSupervision: Core, Sendable {
     observedState.containers[index] = entry
   }
 
-  // MARK: - Ending
+  // MARK: - Stopping
 
   private mutating func stopIfRequested(
     _ container: ObservedContainerState, now: Instant, into effects: inout [Effect]
@@ -189,7 +192,7 @@ public struct PodSupervision: Core, Sendable {
       let grace = stops.compactMap({ $0?.graceMilliseconds }).min()
     else { return }
     let due = now + .milliseconds(grace)
-    // Told again with a shorter grace the end comes sooner, never later.
+    // A repeated stop request can shorten the grace period, but never extend it.
     let killAt = min(state.killAt ?? due, due)
     state.killAt = killAt
     if killAt <= now {

@@ -1,15 +1,15 @@
 public import Base
 import JSON
 
-/// How a container's first process ended.
+/// The exit status of a container's main process.
 public struct ProcessExitStatus: Hashable, Sendable {
   public var code: Int32
-  /// 0 where it exited by itself.
+  /// The signal that killed the process, or 0 if it exited normally.
   public var signal: Int32
   public var wasOutOfMemory: Bool
   /// The container's termination message.
   public var message = ""
-  /// It is nil for a process without a control group.
+  /// Nil for a process without a cgroup.
   public var resourceUsage: AttemptUsage?
 
   public init(code: Int32, signal: Int32 = 0, wasOutOfMemory: Bool = false) {
@@ -26,8 +26,8 @@ public struct ProcessExitStatus: Hashable, Sendable {
   }
 }
 
-/// An end that is not on record yet. Whoever is about to reap the process writes it down first, so
-/// that the kernel or this note knows the end at every moment.
+/// An exit status that is not in the observed state yet. It is written before the process is
+/// reaped, so that either the kernel or this record always has the status.
 public struct ExitRecord: Equatable, Sendable {
   public var process: ProcessIdentity
   public var status: ProcessExitStatus

@@ -1,10 +1,10 @@
 import JSON
 import Objects
 
-/// Tells how much one attempt of a container has used, as its control group says at its end.
+/// The total resource usage of one container attempt, read from its cgroup when it exits.
 public struct AttemptUsage: Hashable, Sendable {
   let cpuMicroseconds: Int64
-  /// This includes cached files. It is 0 where the kernel keeps no peak.
+  /// The peak includes the page cache. It is 0 if the kernel does not track a peak.
   let peakMemoryBytes: Int64
 
   public init(cpuMicroseconds: Int64, peakMemoryBytes: Int64) {
@@ -12,8 +12,8 @@ public struct AttemptUsage: Hashable, Sendable {
     self.peakMemoryBytes = peakMemoryBytes
   }
 
-  /// Returns the mean of CPU with the peak of memory. A run counts as a second at least, since the
-  /// runtime's own start would make a very short one look busy.
+  /// Returns the mean CPU usage and the peak memory. A run counts as at least one second, because
+  /// the runtime's own startup would inflate the usage of a very short one.
   func usage(overMilliseconds length: Int64) -> Usage {
     let nanocores = Int128(cpuMicroseconds) * 1_000_000 / Int128(max(length, 1000))
     return Usage(cpuNanocores: Int64(clamping: nanocores), memoryBytes: peakMemoryBytes)

@@ -1,14 +1,14 @@
 public import Base
 public import Objects
 
-/// Turns samples of counters into usage: processor time per time, between the newest sample and one
-/// that was taken at least five seconds before it.
+/// Computes usage from counter samples. The CPU rate is measured between the newest sample and one
+/// that is at least five seconds older.
 public struct UsageMeter: Sendable {
-  /// Oldest first. Only the first is a whole window older than the last.
+  /// The samples, oldest first. Only the first is a full window older than the last.
   private var samples: [UsageSample] = []
 
   private static let windowMin = Duration.seconds(5)
-  /// A shorter time says little, and a sample that is younger is as good as a new one.
+  /// The minimum time between samples. A shorter interval would be too imprecise.
   private static let resolution = Duration.seconds(1)
 
   public init() {}
@@ -36,14 +36,15 @@ public struct UsageMeter: Sendable {
       })
   }
 
-  /// Nil while one of the containers is too young, since a part would be taken for the whole pod.
+  /// Returns nil while one of the containers is too new, because a partial sum would be mistaken
+  /// for the whole pod.
   private static func usage(
     of uid: String, _ containers: [RunningContainer], from old: UsageSample, to new: UsageSample
   ) -> PodUsage? {
     var pod = PodUsage(
       uid: uid, window: UsageWindow(end: new.moment.wall, length: .zero), containers: [:])
     for container in containers {
-      // The counters of a container that the old sample lacks stood at zero when it started.
+      // A container that is missing from the old sample started with its counters at zero.
       let before = old.containers[container]?.cpuTime
       let length =
         before == nil

@@ -7,9 +7,9 @@ public struct UsageSample: Equatable, Sendable {
   public var containers: [RunningContainer: Counters]
 
   public struct Counters: Equatable, Sendable {
-    /// All processor time since the start.
+    /// The cumulative CPU time.
     public var cpuTime: Duration
-    /// All memory but the cached files that the kernel would drop first.
+    /// The memory usage minus the inactive page cache.
     public var workingSetBytes: Int64
 
     public init(cpuTime: Duration, workingSetBytes: Int64) {
@@ -24,15 +24,15 @@ public struct UsageSample: Equatable, Sendable {
     self.containers = containers
   }
 
-  /// The working set of each pod in which something runs, by the pod's uid.
+  /// The working set of each pod that has a running container, by pod UID.
   public var workingSetBytesOfPods: [String: Int64] {
     containers.reduce(into: [:]) { $0[$1.key.pod, default: 0] += $1.value.workingSetBytes }
   }
 }
 
-/// One attempt of a container that runs.
+/// One running attempt of a container.
 public struct RunningContainer: Hashable, Sendable {
-  /// The pod's uid.
+  /// The pod's UID.
   public let pod: String
   public let name: String
   public let run: RunningProcess
@@ -47,7 +47,7 @@ public struct RunningContainer: Hashable, Sendable {
 }
 
 extension AgentCore {
-  /// The containers that run on the node, in the order of their pods' uids.
+  /// The running containers on the node, sorted by pod UID.
   public var runningContainers: [RunningContainer] {
     podUIDs.flatMap { uid in
       (pods[uid]?.observedState?.containers ?? []).compactMap { container in

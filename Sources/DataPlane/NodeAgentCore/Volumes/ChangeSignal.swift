@@ -2,10 +2,10 @@ import Base
 import JSON
 import Objects
 
-/// A signal that a container gets whenever files of its ConfigMaps and Secrets have changed.
+/// A signal that a container gets whenever its mounted ConfigMap or Secret files change.
 public struct ChangeSignal: Hashable, Sendable {
   public let container: String
-  /// The signal as the user wrote it, which may name none.
+  /// The signal name as the user wrote it, which may be invalid.
   public let signal: String
   /// The volumes whose changes the container sees.
   public let volumes: [String]
@@ -13,21 +13,22 @@ public struct ChangeSignal: Hashable, Sendable {
   /// The pod's annotation: `SIGHUP` for all containers, or `web=SIGHUP,logs=SIGUSR1`.
   public static let annotation = "keelson.dev/signal-on-change"
 
-  /// The result of one signal that was due, or that can never be sent.
+  /// The result of a signal that was due, or that can never be sent.
   public enum Outcome: Hashable, Sendable {
     case sent(ChangeSignal)
     case failed(ChangeSignal, cause: String)
   }
 
-  /// Reads a pod's annotation. `configurationVolumes` names the volumes that hold configuration.
+  /// Parses a pod's annotation. `configurationVolumes` names the volumes that contain
+  /// configuration.
   ///
-  /// Nothing is refused here: a slip in an annotation must not stop a pod that runs.
+  /// It never throws, because a mistake in an annotation must not stop a running pod.
   static func all(of pod: JSONValue, configurationVolumes: Set<String>) -> [ChangeSignal] {
     let pod = CoreV1.Pod(value: pod)
     guard let text = pod.metadata.annotations[annotation] else { return [] }
     var mounted: [String: [String]] = [:]
     for container in pod.spec.initContainers + pod.spec.containers {
-      // A subPath keeps the file of the container's start.
+      // A subPath mount is not updated after the container starts.
       let fullMounts = container.volumeMounts.filter {
         $0.subPath.isEmpty && $0.subPathExpr.isEmpty
       }

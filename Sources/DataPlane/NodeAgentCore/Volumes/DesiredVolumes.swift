@@ -1,30 +1,30 @@
 import Base
 import Objects
 
-/// The orders for a node's volumes, of which each volume has at most one under way.
+/// The desired operations for a node's volumes. At most one is in progress for each volume.
 ///
-///     ordered --> due --> under way --> answered
-///                  ^----------/ after a failure, or where the order has changed meanwhile
+///     requested --> due --> in progress --> done
+///                    ^----------/ after a failure, or if the operation has changed meanwhile
 ///
-/// Nothing of this is durable. Every order may be repeated, so an agent that starts again simply
-/// carries them all out once more.
+/// This state is not persisted. Every operation is idempotent, so a restarted agent repeats all of
+/// them.
 struct DesiredVolumes: Sendable {
-  /// The interval at which the order of a ready volume is repeated, which checks its health.
+  /// The interval at which the operation of a ready volume is repeated to check its health.
   var checkInterval: Duration?
   /// The CSI volumes that pods may mount.
   private(set) var usable: [String: DesiredVolumeState.MountParameters] = [:]
-  /// The CSI volumes that may be staged. One that has no order is released.
+  /// The CSI volumes that may be staged. One that is no longer desired is released.
   var staged: Set<String> = []
   private var entries: [String: Entry] = [:]
   private var due: [String: Instant] = [:]
-  /// The revisions of the orders that the host is working on.
+  /// The revision of each operation in progress.
   private var inProgress: [String: Int64] = [:]
-  /// The volumes whose orders wait for a pod to mount or unmount them.
+  /// The volumes whose operations wait for a pod to mount or unmount them.
   private var awaitingRestart: Set<String> = []
 
   private struct Entry {
     let operation: DesiredVolumeState
-    /// 0 for the release of a volume that has no order.
+    /// 0 for the release of a volume that is no longer desired.
     let revision: Int64
     var retries = RetryState()
   }
@@ -46,7 +46,7 @@ struct DesiredVolumes: Sendable {
     }
   }
 
-  /// Forgets the order. A local volume stays as it is.
+  /// Removes a volume's desired operation. A local volume is left unchanged.
   mutating func remove(_ name: String, now: Instant) {
     if staged.contains(name) { return set(.release, for: name, revision: 0, now: now) }
     entries[name] = nil
@@ -54,12 +54,12 @@ struct DesiredVolumes: Sendable {
     awaitingRestart.remove(name)
   }
 
-  /// A pod may have taken or left a volume.
+  /// Retries the waiting operations, because a pod may have mounted or unmounted a volume.
   mutating func podsChanged(now: Instant) {
     for name in awaitingRestart { due[name] = now }
   }
 
-  /// Returns the orders that the host is to carry out now.
+  /// Returns the operations that are due, and marks them as in progress.
   mutating func startDue(now: Instant) -> [(name: String, order: DesiredVolumeState)] {
     due.filter { $0.value <= now && inProgress[$0.key] == nil }.keys.sorted().compactMap { name in
       due[name] = nil
@@ -68,7 +68,7 @@ struct DesiredVolumes: Sendable {
     }
   }
 
-  /// Returns the revision that the outcome answers, or nil where that order no longer stands.
+  /// Returns the revision of the finished operation, or nil if that operation is no longer desired.
   mutating func finish(_ name: String, with outcome: VolumeOutcome, now: Instant) -> Int64? {
     guard let revision = inProgress.removeValue(forKey: name), entries[name]?.revision == revision
     else { return nil }
@@ -83,14 +83,14 @@ struct DesiredVolumes: Sendable {
     case .failed(let cause): retry(name, cause, now: now)
     case .awaitsRestart:
       awaitingRestart.insert(name)
-      // A process of the host may hold it too, and nothing tells when that lets go.
+      // A host process may use the volume too, and no event reports when it stops.
       retry(name, "in use", now: now)
     }
     return revision == 0 ? nil : revision
   }
 
   private mutating func retry(_ name: String, _ cause: String, now: Instant) {
-    // A new failure, such as of the file system, must not inherit the back-off of an old one.
+    // A new failure, such as of the file system, must not inherit the backoff of an old one.
     if entries[name]?.retries.cause != cause { entries[name]?.retries = RetryState() }
     entries[name]?.retries.recordFailure(cause, now: now)
     due[name] = due[name] ?? entries[name]?.retries.due

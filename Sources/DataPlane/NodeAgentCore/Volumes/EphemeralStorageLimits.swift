@@ -1,13 +1,13 @@
 import JSON
 import Objects
 
-/// The room that a pod may take on its node's disk. No file system enforces it: the use is
-/// measured, and a pod that is over a limit is evicted.
+/// The ephemeral storage limits of a pod. No file system enforces them: the usage is measured, and
+/// a pod that exceeds a limit is evicted.
 public struct EphemeralStorageLimits: Hashable, Sendable {
-  /// Every emptyDir on disk.
+  /// All disk-backed emptyDir volumes.
   private var volumes: [NamedLimit] = []
   private var containers: [NamedLimit] = []
-  /// The limit of all these together.
+  /// The limit for the whole pod.
   private var total: Quantity?
 
   private struct NamedLimit: Hashable, Sendable {
@@ -15,7 +15,7 @@ public struct EphemeralStorageLimits: Hashable, Sendable {
     let limit: Quantity?
   }
 
-  /// A part of the pod whose use of the disk is measured.
+  /// A part of the pod whose disk usage is measured.
   public enum Consumer: Hashable, Sendable {
     case volume(String)
     /// The files that a container has written outside of volumes, and its logs.
@@ -37,7 +37,7 @@ public struct EphemeralStorageLimits: Hashable, Sendable {
         NamedLimit(
           name: try volume["name"].requiredText(), limit: try Self.limit("sizeLimit", of: source)))
     }
-    // The pod's limit is the most that containers which run at the same time have together.
+    // The pod's limit is the largest sum over containers that run at the same time.
     var runningTotal = Quantity.zero
     for list in ["initContainers", "containers", "ephemeralContainers"] {
       for container in try spec[list].list() {
@@ -53,7 +53,7 @@ public struct EphemeralStorageLimits: Hashable, Sendable {
     }
   }
 
-  /// A limit of zero is none.
+  /// A limit of zero means no limit.
   static func limit(_ name: String, of reader: PodReader) throws(PodError) -> Quantity? {
     if Quantity(json: reader[name].value)?.isZero == true { return nil }
     return try reader[name].quantity()
@@ -61,8 +61,8 @@ public struct EphemeralStorageLimits: Hashable, Sendable {
 
   public var isEmpty: Bool { total == nil && volumes.allSatisfy { $0.limit == nil } }
 
-  /// The kubelet's message for the first limit that is exceeded. `usedBytes` is asked only about
-  /// consumers that a limit applies to, and once for each.
+  /// Returns the kubelet's message for the first exceeded limit. `usedBytes` is called once for
+  /// each consumer that a limit applies to.
   public func violation(usedBytes: (Consumer) -> Int64) -> String? {
     var sum: Int128 = 0
     func exceeded(_ entry: NamedLimit, _ consumer: Consumer) -> Quantity? {

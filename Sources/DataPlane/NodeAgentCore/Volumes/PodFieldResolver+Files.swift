@@ -7,7 +7,7 @@ extension PodFieldResolver {
   func text(ofFile item: PodReader) throws(PodError) -> String {
     if item["resourceFieldRef"].isPresent {
       let resource = item["resourceFieldRef"]
-      // A volume belongs to no container, so it must name one.
+      // A volume belongs to no container, so the reference must name one.
       _ = try resource["containerName"].requiredText()
       guard let amount = try amount(resource, for: item) else {
         throw .unsupported(fields: [resource.path + ".resource"])

@@ -1,6 +1,6 @@
 public import Base
 
-/// A wish for a token of a pod's service account, bound to that pod.
+/// A request for a service account token that is bound to a pod.
 public struct PodTokenRequest: Hashable, Sendable {
   public var pod: PodName
   public var account: String

@@ -3,17 +3,17 @@ import ImageStoreCore
 import JSON
 import Objects
 
-/// The volumes of a pod: which objects and tokens they need, which files these make, and where each
-/// container sees them. As under the kubelet, a volume that no container mounts is not made.
+/// The volumes of a pod: the objects and tokens that they need, the resulting files, and each
+/// container's mounts. As in the kubelet, a volume that no container mounts is not created.
 struct PodVolumeSet: Equatable, Sendable {
   private let volumes: [Volume]
   /// The errors of volumes that only ephemeral containers mount. They must not stop the pod.
   private let unusable: [String: PodError]
   private let group: UInt32?
   private let signals: [ChangeSignal]
-  /// The ConfigMaps and Secrets that `contents` needs, each once.
+  /// The unique ConfigMaps and Secrets that `contents` needs.
   private(set) var sources: [ObjectKey] = []
-  /// The tokens that `contents` needs, each once.
+  /// The unique tokens that `contents` needs.
   private(set) var tokens: [PodTokenRequest] = []
   /// The NFS and CSI volumes, one for each mount point.
   private(set) var externalMounts: [MountRequest] = []
@@ -27,13 +27,13 @@ struct PodVolumeSet: Equatable, Sendable {
   private struct Volume: Hashable, Sendable {
     let name: String
     let source: PodVolumeSource
-    /// It is nil for a volume that no PersistentVolumeClaim stands for.
+    /// The name of the volume's PersistentVolumeClaim, if it has one.
     let claim: String?
-    /// No container may write it, whatever its mount says.
+    /// Whether the volume is read-only regardless of each container's mount.
     let isReadOnly: Bool
 
-    /// It has files of a ConfigMap or Secret. The root certificates do not count, since they share
-    /// a volume with the token that every pod has and that is renewed all the time.
+    /// Whether the volume has files from a ConfigMap or Secret. The CA bundle does not count,
+    /// because it shares a volume with the default token, which is renewed regularly.
     var isConfiguration: Bool {
       source.projections.contains { projection in
         guard case .entries(let entries) = projection else { return false }
@@ -43,7 +43,7 @@ struct PodVolumeSet: Equatable, Sendable {
 
     init(_ reader: PodReader, of pod: JSONValue, name podName: PodName) throws(PodError) {
       name = try reader["name"].requiredText()
-      // It becomes the name of a folder, as a uid does.
+      // The name becomes a directory name, like a UID.
       guard Pod.isValidUID(name) else {
         throw reader["name"].expected("an RFC 1123 label")
       }
@@ -60,7 +60,7 @@ struct PodVolumeSet: Equatable, Sendable {
     }
   }
 
-  /// The bound claims have their files at these paths of the host. The keys are their names.
+  /// The host paths of the bound claims, by claim name.
   var claimPaths: [String: String] {
     volumes.reduce(into: [:]) { paths, volume in
       guard let claim = volume.claim, case .fixed(.host(let host)) = volume.source,
@@ -81,7 +81,7 @@ struct PodVolumeSet: Equatable, Sendable {
     }
   }
 
-  /// The mount points of the claims that are NFS or CSI volumes, by the claims' names.
+  /// The mount points of the claims that are NFS or CSI volumes, by claim name.
   var claimTargets: [String: String] {
     volumes.reduce(into: [:]) { targets, volume in
       guard let claim = volume.claim, case .external(let request) = volume.source else { return }
@@ -92,7 +92,7 @@ struct PodVolumeSet: Equatable, Sendable {
   /// The name of each volume's PersistentVolumeClaim, by volume name.
   var claimNames: [String: String] { volumes.reduce(into: [:]) { $0[$1.name] = $1.claim } }
 
-  /// Reads a desired value.
+  /// Decodes the volumes of a desired pod.
   init(_ pod: JSONValue, name: PodName) throws(PodError) {
     let spec = PodReader(pod["spec"], path: "spec")
     let readers = try spec["volumes"].list(atMost: Self.countMax)
@@ -165,12 +165,12 @@ struct PodVolumeSet: Equatable, Sendable {
     return Set(mounts.compactMap { $0["name"]?.string })
   }
 
-  /// The volumes as they are to be now. A key that `sources` lacks names no object.
-  /// `layers` has those of each image volume.
+  /// Returns the current desired contents of the volumes. A key that is missing from `sources`
+  /// means that the object does not exist. `layers` has the layers of each image volume.
   ///
-  /// Throws `.unavailable` for what may still come. In a refresh of volumes that are in use, such a
-  /// volume is left out instead and keeps its files: no token must lapse for its sake. With
-  /// `mayBeEmpty` a new projected volume is made without files instead.
+  /// Throws `.unavailable` if something is not available yet. In a refresh of volumes that are in
+  /// use, such a volume is skipped instead and keeps its files, so that it cannot block a token
+  /// renewal. With `mayBeEmpty`, a new projected volume is created without files instead.
   func contents(
     sources: [ObjectKey: [String: Bytes]], tokens: [PodTokenRequest: String],
     fields: PodFieldResolver,
@@ -211,7 +211,7 @@ struct PodVolumeSet: Equatable, Sendable {
     var contents = VolumeContents(group: group)
     contents.signals = signals
     for volume in volumes {
-      // A socket of the host may be away for a moment; no folder must be made in its place.
+      // A host socket may be missing briefly, and a directory must not be created in its place.
       if isRefresh, case .fixed(.host) = volume.source { continue }
       do throws(PodError) {
         contents.volumes.append(.init(volume.name, try backing(volume)))
@@ -226,7 +226,7 @@ struct PodVolumeSet: Equatable, Sendable {
     return contents
   }
 
-  /// The mounts of one container of the pod; `environment` fills in `subPathExpr`.
+  /// Returns the mounts of one container of the pod. `environment` expands `subPathExpr`.
   func mounts(
     of container: PodReader, environment: inout VariableExpansion
   ) throws(PodError) -> [VolumeMount] {

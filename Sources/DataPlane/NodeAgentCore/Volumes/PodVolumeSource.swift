@@ -3,7 +3,7 @@ import ImageStoreCore
 import JSON
 import Objects
 
-/// The origin of one volume's files (core/v1 VolumeSource).
+/// The source of one volume's files (core/v1 VolumeSource).
 enum PodVolumeSource: Hashable, Sendable {
   case fixed(VolumeContents.Backing)
   case projected([Projection])
@@ -12,7 +12,7 @@ enum PodVolumeSource: Hashable, Sendable {
   /// A volume that cannot be used yet, with the reason.
   case pending(String)
 
-  /// `pod` is the desired value, to which the dispatcher has added the volumes of the claims.
+  /// `pod` is the desired pod, to which the dispatcher has added the volumes of its claims.
   init(_ volume: PodReader, of pod: JSONValue, name: PodName) throws(PodError) {
     // Kubernetes treats a volume without a source as an emptyDir.
     let kind = volume.memberNames.first { $0 != "name" } ?? "emptyDir"
@@ -45,7 +45,7 @@ enum PodVolumeSource: Hashable, Sendable {
     switch try source["medium"].text() ?? "" {
     case "": return .disk
     case "Memory":
-      // Its files count as the pod's memory, so a program must not be shown more room than that.
+      // Its files count toward the pod's memory, so its size must not exceed that limit.
       let podLimit = try PodResources(spec).total.limits.memoryBytes
       return .memory(bytesMax: [podLimit, sizeLimit].compactMap(\.self).min())
     case let medium where medium.hasPrefix(bytes: "HugePages"):

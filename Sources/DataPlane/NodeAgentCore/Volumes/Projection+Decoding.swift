@@ -21,10 +21,10 @@ extension Projection {
 private struct ProjectionDecoder {
   let spec: PodReader
   let pod: PodName
-  /// The mode of files that name none.
+  /// The default mode of the files.
   let mode: UInt32
 
-  /// The lives of tokens that Kubernetes' validation allows.
+  /// The token lifetimes that Kubernetes' validation allows.
   private static let tokenSeconds: ClosedRange<Int64> = 600...1 << 32
 
   func read(_ source: PodReader, kind: String) throws(PodError) -> [Projection] {
@@ -62,7 +62,7 @@ private struct ProjectionDecoder {
       pod: pod, account: try spec["serviceAccountName"].text() ?? "default",
       audience: try source["audience"].text() ?? "", expirationSeconds: seconds)
     var fileInfo = try fileInfo(source)
-    // Where it is known who will read the token, nobody else may (KEP-2451).
+    // If the token's reader is known, no other user may read it (KEP-2451).
     let user = try commonUser()
     if user != nil || spec["securityContext"]["fsGroup"].isPresent {
       fileInfo.mode = 0o600

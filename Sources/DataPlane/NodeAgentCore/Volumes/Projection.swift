@@ -2,11 +2,11 @@ import Base
 import JSON
 import Objects
 
-/// Files of a volume that the node writes (core/v1 VolumeProjection). A volume of the kind
-/// `configMap`, `secret` or `downwardAPI` is a projected one with a single source.
+/// A source of files that the node writes to a volume (core/v1 VolumeProjection). A `configMap`,
+/// `secret` or `downwardAPI` volume is a projected volume with a single source.
 enum Projection: Hashable, Sendable {
   case entries(Entries)
-  /// A field or resource of the pod. `item` is the DownwardAPIVolumeFile that stands at `field`.
+  /// A field or resource of the pod. `item` is the DownwardAPIVolumeFile at the path `field`.
   case downward(FileInfo, item: JSONValue, field: String)
   case token(FileInfo, PodTokenRequest)
 
@@ -21,7 +21,7 @@ enum Projection: Hashable, Sendable {
   struct Entries: Hashable, Sendable {
     let source: ObjectKey
     let isOptional: Bool
-    /// Empty where every entry becomes a file of its own name, with `mode`.
+    /// If empty, every entry becomes a file that is named after its key, with `mode`.
     let items: [Item]
     let mode: UInt32
   }
@@ -31,7 +31,8 @@ enum Projection: Hashable, Sendable {
     let fileInfo: FileInfo
   }
 
-  /// Throws `.unavailable` for what may still come. `cache` holds rendered files by field path.
+  /// Returns the files. Throws `.unavailable` if something is not available yet. `cache` holds
+  /// rendered files by field path.
   func files(
     sources: [ObjectKey: [String: Bytes]], tokens: [PodTokenRequest: String],
     fields: PodFieldResolver,
@@ -56,7 +57,7 @@ enum Projection: Hashable, Sendable {
 }
 
 extension Projection.Entries {
-  /// `values` is nil where the object does not exist.
+  /// `values` is nil if the object does not exist.
   fileprivate func files(
     _ values: [String: Bytes]?
   ) throws(PodError) -> [(Projection.FileInfo, Bytes)] {

@@ -1,12 +1,11 @@
 public import Base
 
-/// All volumes of a pod as its node is to hold them. Users and groups are numbered as the pod sees
-/// them.
+/// The desired contents of all volumes of a pod. User and group IDs are those inside the pod.
 public struct VolumeContents: Hashable, Sendable {
   public var volumes: [Volume]
-  /// The pod's `fsGroup`, which the files of its volumes belong to.
+  /// The pod's `fsGroup`, which owns the files of its volumes.
   public var group: UInt32?
-  /// The signals that follow a change of files.
+  /// The signals to send after files change.
   public var signals: [ChangeSignal] = []
 
   public struct Volume: Hashable, Sendable {
@@ -20,18 +19,18 @@ public struct VolumeContents: Hashable, Sendable {
   }
 
   public enum Backing: Hashable, Sendable {
-    /// A folder on the node's disk that begins empty.
+    /// An initially empty directory on the node's disk.
     case disk
-    /// A folder in memory that begins empty.
+    /// An initially empty directory in memory.
     case memory(bytesMax: Int64?)
     /// A hugetlbfs file system.
     case hugePages(pageBytes: Int64, bytesMax: Int64?)
     case host(HostPath)
-    /// The files of an image, read-only. The lowest layer comes first.
+    /// The read-only files of an image. The layers are ordered from bottom to top.
     case image(layers: [String])
-    /// An NFS or CSI volume, which has been mounted in a step of its own.
+    /// An NFS or CSI volume, which is mounted in a separate step.
     case external
-    /// Files that the node keeps up to date, in memory, by their relative paths.
+    /// In-memory files that the node keeps up to date, by relative path.
     case files([ExactString: File])
   }
 
@@ -52,17 +51,17 @@ public struct VolumeContents: Hashable, Sendable {
     self.group = group
   }
 
-  /// The kubelet's words for a volume that cannot be made.
+  /// Returns the kubelet's message for a volume that cannot be set up.
   public static func failure(of volume: String, _ reason: String) -> String {
     "MountVolume.SetUp failed for volume \"\(volume)\" : \(reason)"
   }
 }
 
-/// A file or folder of the host that serves as a volume and outlives the pod.
+/// A host file or directory that is used as a volume and outlives the pod.
 public struct HostPath: Hashable, Sendable {
   public var path: String
   public var kind: Kind
-  /// Nil where its files keep their group, whatever `fsGroup` says.
+  /// Nil if the files keep their group regardless of `fsGroup`.
   public var groupChange: GroupChange?
   /// The mount settings of a `local` PersistentVolume in the mode `Filesystem`.
   public var fileSystem: FileSystem?
@@ -77,7 +76,7 @@ public struct HostPath: Hashable, Sendable {
     public let isReadOnly: Bool
   }
 
-  /// The kind of file that must be there (core/v1 HostPathType).
+  /// The required type of file (core/v1 HostPathType).
   public enum Kind: String, Sendable {
     case unchecked = ""
     case directoryOrCreate = "DirectoryOrCreate"
@@ -89,7 +88,7 @@ public struct HostPath: Hashable, Sendable {
     case blockDevice = "BlockDevice"
   }
 
-  /// The cases in which a volume's files are given to `fsGroup` (core/v1 PodFSGroupChangePolicy).
+  /// When the group of a volume's files is changed to `fsGroup` (core/v1 PodFSGroupChangePolicy).
   public enum GroupChange: String, Sendable {
     case always = "Always"
     case onRootMismatch = "OnRootMismatch"

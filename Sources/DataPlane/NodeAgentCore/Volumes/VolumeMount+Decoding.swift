@@ -26,7 +26,7 @@ extension VolumeMount {
   ) throws(PodError) -> String {
     var (field, path) = ("subPath", try reader["subPath"].text() ?? "")
     if let expression = try reader["subPathExpr"].text(), !expression.isEmpty {
-      // An empty variable would give the container the folder above the one that was meant.
+      // An empty variable would give the container the parent of the intended directory.
       var missing: Set<String> = []
       field = "subPathExpr"
       path = try environment.expand(expression, field: "\(reader.path).\(field)") {

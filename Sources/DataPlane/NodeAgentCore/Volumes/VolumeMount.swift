@@ -1,7 +1,7 @@
-/// A volume, or a path within one, as a container wants it (core/v1 VolumeMount).
+/// A container's mount of a volume, or of a path within one (core/v1 VolumeMount).
 public struct VolumeMount: Hashable, Sendable {
   public var volume: String
-  /// The path within the volume, its variables expanded; empty for the whole volume.
+  /// The path within the volume, with variables expanded; empty for the whole volume.
   public var subPath = ""
   /// Whether a missing `subPath` is created. In an image it is an error.
   public var createsSubPath = true
@@ -16,7 +16,7 @@ public struct VolumeMount: Hashable, Sendable {
   }
 }
 
-/// A file or folder of the host that appears in a container.
+/// A host file or directory that is mounted in a container.
 public struct BindMount: Hashable, Sendable {
   public var source: String
   public var target: String
@@ -30,7 +30,7 @@ public struct BindMount: Hashable, Sendable {
     case recursivelyReadOnly
   }
 
-  /// Which side sees mounts that the other makes later (core/v1 MountPropagationMode).
+  /// The directions in which later mounts propagate (core/v1 MountPropagationMode).
   public enum Propagation: String, Sendable {
     case isolated = "None"
     case hostToContainer = "HostToContainer"

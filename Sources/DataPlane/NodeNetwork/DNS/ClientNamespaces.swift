@@ -1,7 +1,8 @@
 import Base
 import NodeNetworkCore
 
-/// A short-lived cache of the namespace of each client, because addresses pass from pod to pod.
+/// A short-lived cache of each client's namespace. It expires quickly, because pod addresses are
+/// reused.
 final class ClientNamespaces {
   private let read: (IPAddress) -> String?
   private var cache: [IPAddress: String?] = [:]

@@ -3,8 +3,9 @@ import DNS
 import EventLoop
 import Linux
 
-/// A client's TCP connection. It may carry many queries at once, and each is answered as soon as
-/// possible (RFC 7766 §6.2.1.1). A client that reads no responses is not read either.
+/// A DNS client's TCP connection. It may carry many concurrent queries, and each gets its response
+/// as soon as possible (RFC 7766 §6.2.1.1). Reading pauses while the client does not read its
+/// responses.
 final class ClientStream: TCPConnectionDelegate {
   private let loop: EventLoop
   private let receive: (Bytes) -> Void
@@ -34,7 +35,8 @@ final class ClientStream: TCPConnectionDelegate {
   func send(_ response: Bytes) {
     connection?.write(DNSFrames.frame(response))
     restartIdleTimer()
-    // In the next turn, so that a long row of queries lets other clients in between.
+    // Continue in the next loop iteration, so that many pipelined queries do not starve other
+    // clients.
     loop.submitLocally { [self] in
       pendingCount -= 1
       processQueries()

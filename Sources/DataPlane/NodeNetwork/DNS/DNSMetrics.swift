@@ -2,7 +2,7 @@ import DNS
 import EventLoop
 import NodeNetworkCore
 
-/// The metrics of a name server. They bear CoreDNS' names wherever it has the same one.
+/// The metrics of the DNS server. They use CoreDNS' names where an equivalent exists.
 final class DNSMetrics {
   private let registry = MetricsRegistry()
   private let duration: Histogram
@@ -18,7 +18,7 @@ final class DNSMetrics {
     case event(NameServer.CounterEvent)
   }
 
-  /// All other types share a label: a client must not be able to make series at will.
+  /// All other types share one label, so that a client cannot create arbitrary series.
   private static let typeNames: [RecordType: String] = [
     .a: "A", .aaaa: "AAAA", .srv: "SRV", .ptr: "PTR", .cname: "CNAME", .txt: "TXT", .ns: "NS",
     .soa: "SOA",

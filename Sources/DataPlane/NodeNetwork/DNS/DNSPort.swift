@@ -16,7 +16,8 @@ final class DNSPort {
 
   private static let streamsMax = 1000
   private static let streamsPerClientMax = 200
-  /// A namespace can have this many even if others have reached the limit, up to twice that.
+  /// The connections that a namespace can have even if the global limit is reached, until the total
+  /// is twice that limit.
   private static let reservedStreams = 100
 
   /// Listens on `endpoint`. Only clients that `serves` approves may keep a connection open.
@@ -96,7 +97,7 @@ final class DNSPort {
       }
       streams[number] = (client, stream)
     } catch {
-      // The kernel has no room for it. The client sees its connection end, and asks again.
+      // The kernel lacks resources for the connection. The client sees it close, and retries.
     }
   }
 }

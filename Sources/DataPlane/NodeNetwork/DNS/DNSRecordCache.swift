@@ -3,9 +3,9 @@ import EventLoop
 import Linux
 import NodeNetworkCore
 
-/// Keeps the records on disk, for a start at which the store cannot be reached.
+/// A disk cache of the DNS records, used if the store is unreachable at startup.
 ///
-///     saved --change--> writing --done--> resting --pause--> saved, or writing after a change
+///     saved --change--> writing --done--> throttled --timer--> saved, or writing after a change
 final class DNSRecordCache {
   private let path: String
   private let loop: EventLoop
@@ -20,7 +20,7 @@ final class DNSRecordCache {
     case throttled(LoopTimer)
   }
 
-  /// The file is written whole, so a busy cluster must not have it written for every change.
+  /// The minimum time between writes. Each write replaces the entire file.
   private static let writeInterval = Duration.seconds(5)
 
   init(
@@ -34,7 +34,7 @@ final class DNSRecordCache {
     self.currentIndex = currentIndex
   }
 
-  /// Returns nil if there is no usable copy. The store's records will replace a bad one.
+  /// Returns the cached records, or nil if the cache is missing or invalid.
   func read() -> NetworkIndex? {
     do {
       if let index = NetworkIndex(decoding: try Files.read(path)) { return index }

@@ -5,7 +5,7 @@ public import Linux
 public import NetworkModel
 import NodeNetworkCore
 
-/// Runs a `NameServer` on an event loop, which holds it until `close`.
+/// Runs a `NameServer` on an event loop. The loop retains the server until `close` is called.
 public final class DNSServer {
   private let settings: DNSSettings
   private let loop: EventLoop
@@ -17,17 +17,17 @@ public final class DNSServer {
   private var diskCache: DNSRecordCache?
   private var upstreams: [SocketAddress]?
   private var upstreamTimer: RepeatingTimer?
-  /// Whether the records come from the store, and not only from the copy on disk.
+  /// Whether the records have been listed from the store, and not only loaded from the disk cache.
   public private(set) var hasListed = false
 
-  /// The host's resolv.conf is read by a timer. It is often a chain of links or a mounted file,
-  /// whose changes a watch on its folder would miss.
+  /// The polling interval for the host's resolv.conf. The file is often a symlink chain or a mount,
+  /// so a watch on its directory would miss changes.
   private static let upstreamInterval = Duration.seconds(2)
 
   /// The longest wait, at shutdown, for forwarded queries and TCP clients.
   private static let drainTimeout = Duration.seconds(3)
 
-  /// Loads the copy of the records on disk, if there is one. The `worker` writes that copy.
+  /// Loads the disk cache of the records, if it exists. `worker` writes the cache.
   public init(
     _ settings: DNSSettings, loop: EventLoop, worker: WorkerPool, logger: Logger
   ) throws(DNSStartError) {
@@ -76,7 +76,7 @@ public final class DNSServer {
 
   public func renderMetrics() -> String { metrics.render(core) }
 
-  /// Takes changes of the records. The first call brings all records, which replace the copy's.
+  /// Applies record changes. The first call provides all records, which replace the cached ones.
   public func apply(_ changes: [NetworkChange]) {
     if hasListed {
       guard !changes.isEmpty else { return }
@@ -89,8 +89,8 @@ public final class DNSServer {
     diskCache?.markOutdated()
   }
 
-  /// Completes the queries in progress, updates the copy on disk and stops. It runs the loop, so
-  /// call it after `run` has returned.
+  /// Completes the queries in progress, updates the disk cache and stops. This method runs the
+  /// loop, so call it after `run` has returned.
   public func close() {
     port?.stopAccepting()
     _ = loop.run(atMost: Self.drainTimeout) { !core.isForwarding && port?.hasConnections != true }

@@ -4,10 +4,10 @@ import Linux
 
 /// The resolv.conf files that a name server reads: the host's and the pods'.
 extension DNSSettings {
-  /// A pod can write to its own file.
+  /// The size limit of a resolv.conf. It is needed because a pod can write to its own file.
   private static let resolverBytesMax = 16 << 10
 
-  /// Lists the upstreams as they are now. A host may name this very server, which is left out.
+  /// Returns the current upstream servers. Excludes this server, which the host may also list.
   func readUpstreams() -> [SocketAddress] {
     let all =
       switch upstreams {
@@ -19,12 +19,12 @@ extension DNSSettings {
     return all.filter { $0 != SocketAddress(address) }
   }
 
-  /// Reads the file anew each time, since addresses pass from pod to pod.
+  /// Reads a pod's resolv.conf. The result is not cached, because pod IPs are reused.
   func readResolver(ofPodAt address: IPAddress) -> ResolverConfiguration? {
     resolverDirectories.compactMap { Self.resolver(at: "\($0)/\(address)") }.first
   }
 
-  /// A file that cannot be read counts as none, as it does for the C library.
+  /// Returns nil if the file is unreadable. The C library also treats such a file as missing.
   private static func resolver(at path: String) -> ResolverConfiguration? {
     guard let bytes = try? Files.open(path, [.read, .nonblocking]).read(resolverBytesMax) else {
       return nil

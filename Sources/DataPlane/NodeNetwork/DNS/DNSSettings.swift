@@ -6,18 +6,19 @@ public import Linux
 public struct DNSSettings: Sendable {
   public var address: IPEndpoint
   public var domain: DomainName
-  /// The ranges of pods and of Services.
+  /// The pod and Service CIDRs.
   public var clusterRanges: [IPRange] = []
-  /// The clients that are served beside the cluster's pods and nodes, and the host itself.
+  /// The client ranges to serve in addition to the cluster's pods and nodes and the host itself.
   public var additionalClients: [IPRange] = []
   public var upstreams = Upstreams.fixed([])
   /// The domains whose names are resolved by their own servers instead of the upstreams.
   public var stubDomains: [DomainName: [SocketAddress]] = [:]
-  /// The file of the network namespace from which upstreams are asked; nil for the process' own.
+  /// The path of the network namespace from which upstreams are queried, or nil for the current
+  /// one.
   public var upstreamNetwork: String?
-  /// The folder for the copy of the records; nil for no copy.
+  /// The directory of the disk cache of the records. Nil disables the cache.
   public var directory: String?
-  /// Folders that hold each pod's resolv.conf under the pod's address.
+  /// The directories that contain each pod's resolv.conf, in a file named after the pod's IP.
   public var resolverDirectories: [String] = []
   /// Returns the namespace of the pod that has an address.
   public var namespace: @Sendable (IPAddress) -> String? = { _ in nil }
@@ -26,7 +27,7 @@ public struct DNSSettings: Sendable {
 
   public enum Upstreams: Sendable {
     case fixed([SocketAddress])
-    /// The servers that a resolv.conf names, now and after it has changed.
+    /// The servers listed in a resolv.conf file, which is reread periodically.
     case resolvConf(path: String)
   }
 

@@ -4,8 +4,9 @@ import EventLoop
 import Linux
 import NodeNetworkCore
 
-/// Carries out one attempt. It has a socket of its own, so a forger has to guess a random port as
-/// well as a random id (RFC 5452 §9.2). Its timers keep it alive until it ends.
+/// Performs one query attempt against an upstream server. Each exchange has its own socket, so an
+/// attacker must guess a random port as well as a random ID (RFC 5452 §9.2). Its timers retain it
+/// until it finishes.
 final class UpstreamExchange: TCPConnectionDelegate {
   private let loop: EventLoop
   private let network: UpstreamNetwork
@@ -29,11 +30,11 @@ final class UpstreamExchange: TCPConnectionDelegate {
     query = UpstreamQuery(attempt.lookup, id: UInt16(truncatingIfNeeded: Machine.randomWord()))
   }
 
-  /// Calls `completion` once, in a later turn.
+  /// Sends the query. Calls `completion` once, in a later loop iteration.
   func start(completion: @escaping (UpstreamAttempt.Outcome) -> Void) {
     self.completion = completion
     timers = [
-      // A lost datagram gets a second chance.
+      // Resend once in case the datagram was lost.
       loop.schedule(after: timeout / 2) { [self] in if !query.usesTCP { send() } },
       loop.schedule(after: timeout) { [self] in fail(.timedOut) },
     ]

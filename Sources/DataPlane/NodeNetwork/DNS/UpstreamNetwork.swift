@@ -3,12 +3,13 @@ import Linux
 
 /// The network from which upstream servers are queried.
 ///
-/// A node that is a namespace cannot reach a resolver on its host's loopback. A thread therefore
-/// stays in the host's network and opens these sockets, which needs no privileges after the start.
+/// A node that runs in a network namespace cannot reach a resolver on the host's loopback. A worker
+/// thread therefore stays in the host's namespace and opens the sockets, which needs no privileges
+/// after startup.
 final class UpstreamNetwork {
   private let worker: WorkerPool?
 
-  /// Takes the file of a network namespace, or nil for the process's own.
+  /// `path` is the file of a network namespace, or nil for the current namespace.
   init(path: String?) throws(DNSStartError) {
     guard let path else {
       worker = nil

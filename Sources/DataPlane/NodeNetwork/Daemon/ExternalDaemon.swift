@@ -43,7 +43,7 @@ struct ExternalDaemon: Sendable {
     specification.directory = directory
     specification.environment = environment
     specification.descriptors = [nil, log.rawValue, log.rawValue] + (output.map { [$0] } ?? [])
-    // A start that outlived its proxy would race with the next proxy's, or with `keelson down`.
+    // If this process outlived the proxy, it would race with the next proxy or with `keelson down`.
     specification.deathSignal = .kill
     let exit = try Process.spawn(specification).wait()
     try log.close()

@@ -4,8 +4,8 @@ import Linux
 import NetworkModel
 import NodeNetworkCore
 
-/// Keeps the files of certificates and keys in haproxy's folder. One file that haproxy cannot load
-/// would keep it from starting, so each is tried alone before it gets its name.
+/// Manages the certificate and key files in haproxy's directory. A single file that haproxy cannot
+/// load would prevent it from starting, so each file is validated before it gets its final name.
 struct CertificateDirectory: Sendable {
   private let haproxy: HAProxy
   private var results: ValidationResults = [:]
@@ -18,7 +18,7 @@ struct CertificateDirectory: Sendable {
     self.haproxy = haproxy
   }
 
-  /// Leaves the files of these certificates and of the fallback in the folder, and no others.
+  /// Writes the files for these certificates and the fallback certificate, and removes all others.
   mutating func sync(_ desired: Set<IngressRecord.Certificate>) throws -> ValidationResults {
     let present = Set(try Files.list(haproxy.directory).filter { $0.hasSuffix(".pem") })
     if !present.contains(HAProxyFiles.fallbackCertificate) { try createFallback() }
@@ -66,7 +66,7 @@ struct CertificateDirectory: Sendable {
     } catch {
       return .rejected(reason: "\(field): \(error)")
     }
-    // The name follows from the contents, so a rotated certificate changes the table.
+    // The name is a hash of the contents, so rotating a certificate changes the route table.
     let file = Hex.encode(Digest.hash(pem, .sha256)) + ".pem"
     if Files.exists(haproxy.path(file)) { return .usable(file: file) }
     let trialPath = haproxy.path("trial.pem")
@@ -82,7 +82,7 @@ struct CertificateDirectory: Sendable {
     return .usable(file: file)
   }
 
-  /// Encodes both again, so that nothing else in a Secret reaches haproxy.
+  /// Re-encodes the chain and the key, so that no other content of a Secret reaches haproxy.
   private static func pem(_ chain: [Certificate], _ key: PrivateKey?) throws(CryptoError) -> Bytes {
     var bytes: [UInt8] = []
     for certificate in chain { bytes += try certificate.pem().array }

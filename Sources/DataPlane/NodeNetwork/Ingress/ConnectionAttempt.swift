@@ -12,7 +12,7 @@ final class ConnectionAttempt {
     do { socket = try Socket.connect(to: SocketAddress(endpoint)) } catch { self.error = error }
   }
 
-  /// The reason why the connection is not established by now, or nil if it is.
+  /// The reason that the connection is not established yet, or nil if it is established.
   var failure: String? {
     do throws(Errno) {
       if let error { throw error }

@@ -4,7 +4,7 @@ import NodeNetworkCore
 
 /// The haproxy processes that serve one network namespace's Ingresses. Every method blocks.
 struct HAProxy: Sendable {
-  /// The directory is in memory, so no private key reaches the node's disk.
+  /// The runtime directory. It is in memory, so private keys are never written to the node's disk.
   let directory: String
 
   typealias Failure = ExternalDaemon.Failure
@@ -12,7 +12,8 @@ struct HAProxy: Sendable {
   /// The file that lists the listening ports.
   static let portsFile = "ports"
   private static let daemon = ExternalDaemon(name: "haproxy", package: "haproxy")
-  /// A replaced process stays until its last connection ends, which a WebSocket may never do.
+  /// The maximum number of replaced processes. Each runs until its last connection closes, which
+  /// may never happen with WebSockets.
   private static let replacedProcessesMax = 64
 
   /// Refers to the haproxy processes of this thread's network namespace.
@@ -32,8 +33,8 @@ struct HAProxy: Sendable {
     try Files.setMode(path(HAProxyFiles.jail), 0o711)
   }
 
-  /// Starts a process from the folder's files, and returns its pid. It takes the listening sockets
-  /// over from the one before it, which goes on as it is if the start fails.
+  /// Starts a process with the files in the directory, and returns its PID. The new process takes
+  /// over the listening sockets of the previous one, which keeps running if the start fails.
   func start(logsAccess: Bool) throws -> Int32 {
     var arguments = argumentPrefix + ["-p", path("haproxy.pid")]
     var previous = try Self.daemon.processes(startedWith: argumentPrefix)
@@ -41,7 +42,7 @@ struct HAProxy: Sendable {
       _ = try execute("show version")
       arguments += ["-x", socket]
     } catch {
-      // One that does not answer may still hold the ports.
+      // An unresponsive process may still hold the ports.
       try ExternalDaemon.send(.kill, to: exchange(&previous, with: []))
     }
     // A socket of the same name would be shared, and the old process might get our next command.
@@ -53,8 +54,8 @@ struct HAProxy: Sendable {
       throw Failure("haproxy failed to start: \(alert)")
     }
     try Files.rename(newSocket, to: socket)
-    // SIGUSR1 tells a process to finish its connections.
-    // haproxy's own -sf would pause the old process whenever the new one finds a port taken.
+    // SIGUSR1 tells a process to drain its connections. haproxy's own -sf option would pause the
+    // old process whenever the new one finds a port in use.
     try ExternalDaemon.send(.user1, to: previous)
     try ExternalDaemon.send(.kill, to: previous.dropLast(Self.replacedProcessesMax))
     guard let pid = Int32(try Files.read(path("haproxy.pid")).text.prefix(while: \.isNumber)) else {
@@ -68,7 +69,7 @@ struct HAProxy: Sendable {
     return try run(["-c", "-f", "trial.cfg"]) == nil
   }
 
-  /// Gives the newest process a command, and returns its answer.
+  /// Sends a command to the newest process, and returns its response.
   func execute(_ command: String) throws(Errno) -> String {
     let connection = try Socket.connect(toPath: socket)
     try connection.descriptor.write(Bytes(command + "\n"))

@@ -3,8 +3,8 @@ import Linux
 import NetworkModel
 import NodeNetworkCore
 
-/// Makes haproxy serve an order by the smallest means: commands for endpoints, and a reload for
-/// rules and certificates. It blocks.
+/// Applies the desired state to haproxy with minimal disruption: runtime commands for endpoints,
+/// and a reload for rules and certificates. Its methods block.
 struct HAProxyDriver: Sendable {
   let haproxy: HAProxy
   private let clusterRanges: [IPRange]
@@ -34,7 +34,7 @@ struct HAProxyDriver: Sendable {
   var pid: Int32? { running?.pid }
   var endpoints: BackendEndpoints { running?.endpoints ?? [:] }
 
-  /// An earlier proxy may have left a haproxy too.
+  /// Whether haproxy may be running. It may have been started by an earlier proxy.
   var mayBeRunning: Bool { running != nil || Files.exists(haproxy.directory) }
 
   mutating func forgetProcess() { running = nil }
@@ -46,7 +46,7 @@ struct HAProxyDriver: Sendable {
         try haproxy.remove()
         return .served(faults: [:])
       }
-      // Endpoints go first, so that they stay fresh even while a reload keeps failing.
+      // Update the endpoints first, so that they stay current even if reloads keep failing.
       do { try update(to: desiredState.endpoints) } catch { running = nil }
       return .served(faults: try serve(merge(desiredState.records), desiredState.endpoints))
     } catch {
@@ -95,7 +95,7 @@ struct HAProxyDriver: Sendable {
       {
         _ = try haproxy.execute(command)
       }
-      // Answers are prose that differs between versions, so the outcome is read back instead.
+      // The response text differs between versions, so read the state back to verify the update.
       guard servers.matches(endpoints, in: try haproxy.execute(servers.listCommand)) else {
         throw HAProxy.Failure("haproxy did not apply the endpoint update")
       }

@@ -6,14 +6,14 @@ import NetworkModel
 public import NodeNetworkCore
 public import StoreClient
 
-/// Runs an `IngressCore` beside a node's proxy. On a node without Ingresses that costs one idle
-/// watch of the store. Every verb is for the loop's thread.
+/// Runs an `IngressCore` alongside a node's proxy. On a node without Ingresses, it costs one idle
+/// store watch. All methods must be called on the loop's thread.
 public final class IngressServer {
   private let loop: EventLoop
   private let logger: Logger
   private let host: CoreHost<IngressCore>
   private let caller: StoreCaller
-  /// haproxy's start takes long enough to hold up Services, so another thread waits for it.
+  /// The thread that waits for haproxy to start, so that Service updates are not delayed.
   private let worker: WorkerPool
   private let onRevisionApplied: (Int64) -> Void
   private let passwords: PasswordServer
@@ -22,16 +22,16 @@ public final class IngressServer {
   private var certificates = ServedCertificates()
   private var backends = BackendChecks()
   private var backendCheckTimer: LoopTimer?
-  /// The records of the last order, and the faults of the last order that succeeded.
+  /// The most recently requested records, and the faults from the last successful update.
   private var records: [String: IngressRecord] = [:]
   private var faults: [String: [IngressFault]] = [:]
-  /// It runs only while the node has Ingresses.
+  /// The timer for periodic checks. It runs only while the node has Ingresses.
   private var checkTimer: RepeatingTimer?
   private var isProbing = false
 
   private static let checkInterval = Duration.seconds(10)
 
-  /// `followed` hears up to which revision haproxy has dropped the endpoints that have left.
+  /// `followed` is called with the revision up to which haproxy has dropped removed endpoints.
   public init(
     node: String, clusterRanges: [IPRange], client: StoreClient, loop: EventLoop, logger: Logger,
     onRevisionApplied: @escaping (Int64) -> Void
@@ -53,7 +53,7 @@ public final class IngressServer {
     host.enqueue(.start)
   }
 
-  /// Ends the haproxy of this thread's network namespace, and removes its files.
+  /// Kills the haproxy of this thread's network namespace, and removes its files.
   public static func remove() throws(Errno) { try HAProxy().remove() }
 
   /// The ports that the haproxy of this thread's network namespace was last started with.
@@ -64,7 +64,7 @@ public final class IngressServer {
 
   public func apply(_ batch: NetworkBatch) { host.enqueue(.batch(batch)) }
 
-  /// haproxy goes on serving, and the next proxy takes it over.
+  /// Stops the server. haproxy keeps serving, and the next proxy takes it over.
   public func close() {
     host.close()
     caller.close()

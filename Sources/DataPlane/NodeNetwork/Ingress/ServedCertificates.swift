@@ -8,8 +8,9 @@ struct ServedCertificates {
 
   private static let warningMillisecondsMax: Int64 = 14 * 86_400_000
 
-  /// A certificate is expiring in the last sixth of its lifetime, but for at most two weeks. ACME
-  /// renews it earlier. `faults` are the reasons for the certificates that were not loaded.
+  /// Returns the certificate problems. A certificate is reported as expiring in the last sixth of
+  /// its lifetime, at most two weeks ahead. ACME renews it earlier. `faults` explains why
+  /// certificates were not loaded.
   mutating func problems(
     of records: [String: IngressRecord], faults: [String: [IngressFault]], at now: WallTime
   ) -> [Problem] {

@@ -5,7 +5,7 @@ import NetworkModel
 import NodeNetworkCore
 import StoreClient
 
-/// Runs one `Announcer` on the host's links and a real store.
+/// Runs an `Announcer` against the host's network interfaces and the store.
 final class AnnouncerRunner {
   private let loop: EventLoop
   private let logger: Logger
@@ -30,7 +30,7 @@ final class AnnouncerRunner {
     host.enqueue(.records(records))
   }
 
-  /// The report is left to end with its lease.
+  /// Stops announcing. The node's report is not deleted; it expires with its lease.
   func close() {
     host.close()
     caller.close()
@@ -54,7 +54,7 @@ final class AnnouncerRunner {
       if links == nil { links = try HostLinks(loop: loop) { [weak self] in self?.readLinks() } }
       host.enqueue(.links(try HostLinks.read()))
     } catch {
-      // A device may go while it is read. That is no reason to let go of any address.
+      // A device may be removed during the read. This must not release any address.
       logger.warn("failed to list the host's network interfaces; retrying", ["error": error])
       readLinksLater()
     }
@@ -64,7 +64,8 @@ final class AnnouncerRunner {
     _ = loop.schedule(after: Self.retryDelay) { [weak self] in self?.readLinks() }
   }
 
-  /// A node that reports no links is passed over, so that others get its addresses.
+  /// Reports no links, so that this node's addresses are assigned to other nodes, and retries
+  /// later.
   private func withdraw(after error: Errno) {
     logger.error(
       "cannot announce load balancer IPs from this node: failed to open a socket; retrying",

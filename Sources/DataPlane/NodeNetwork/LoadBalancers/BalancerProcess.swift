@@ -4,8 +4,9 @@ import NetworkModel
 public import NodeNetworkCore
 public import StoreClient
 
-/// A node's part in load balancers, which runs beside its proxy and on the proxy's records. It has
-/// no socket, timer or key until a Service needs one. Every verb is for the loop's thread.
+/// The node component of load balancers. It runs alongside the proxy and uses the proxy's records.
+/// It creates no socket, timer or key until a Service needs one. All methods must be called on the
+/// loop's thread.
 public final class BalancerProcess {
   private let node: String
   private let client: StoreClient?
@@ -17,7 +18,8 @@ public final class BalancerProcess {
   private var mayAnnounce = false
   private var bgpFamilies: Set<IPFamily> = []
 
-  /// Without a client, as beside a proxy that follows a file, it only answers health checks.
+  /// If `client` is nil, as when the proxy reads its records from a file, only health checks are
+  /// served.
   public init(
     node: String, client: StoreClient?, loop: EventLoop, logger: Logger,
     isProxyReady: @escaping () -> Bool
@@ -34,7 +36,7 @@ public final class BalancerProcess {
     updateAnnouncer()
   }
 
-  /// Says that the kernel has the proxy's rules. Traffic that came sooner would be lost.
+  /// Call this after the kernel has the proxy's rules. Traffic that arrived earlier would be lost.
   public func startAnnouncing() {
     guard !mayAnnounce else { return }
     mayAnnounce = true

@@ -2,7 +2,7 @@ import EventLoop
 import Linux
 import NodeNetworkCore
 
-/// Sends and receives the frames of one kind on one link. The loop holds it until `close`.
+/// Sends and receives frames of one kind on one link. The loop retains it until `close` is called.
 final class FramePort: EventSource {
   private let loop: EventLoop
   private let socket: FrameSocket
@@ -13,7 +13,7 @@ final class FramePort: EventSource {
     let kind: EthernetFrame.Kind
   }
 
-  /// A flood leaves the loop's other sources their share.
+  /// The limit prevents a flood of frames from starving the loop's other event sources.
   private static let framesPerIteration = 64
 
   init(_ key: Key, loop: EventLoop, receive: @escaping (EthernetFrame) -> Void) throws(Errno) {
@@ -24,7 +24,7 @@ final class FramePort: EventSource {
   }
 
   func send(_ frame: EthernetFrame) {
-    // Any frame may be lost. If the link stays down, the other nodes notice the silence.
+    // Frames may be lost anyway. If the link stays down, other nodes detect the missing heartbeats.
     try? socket.send(frame.bytes)
   }
 
@@ -36,7 +36,8 @@ final class FramePort: EventSource {
         if let frame = EthernetFrame(try socket.receive()) { receive(frame) }
       }
     } catch {
-      // Either no frame waits, or the link went down. The socket works again once it is up.
+      // Either no frame is pending, or the link is down. The socket works again when the link is
+      // up.
     }
   }
 }

@@ -4,7 +4,7 @@ import Linux
 import Netlink
 import NodeNetworkCore
 
-/// Tells when the host's devices or their networks may have changed.
+/// Reports when the host's network interfaces or their addresses may have changed.
 final class HostLinks: EventSource {
   private let loop: EventLoop
   private let notifications: NetlinkSocket
@@ -13,7 +13,8 @@ final class HostLinks: EventSource {
   /// `RTNLGRP_LINK`, `RTNLGRP_IPV4_IFADDR` and `RTNLGRP_IPV6_IFADDR`.
   private static let groups: [UInt32] = [1, 5, 9]
 
-  /// The loop holds the source until `close`. Call `read` afterwards, so as to miss no change.
+  /// The loop retains the source until `close`. Call `read` afterwards, so that no change is
+  /// missed.
   init(loop: EventLoop, onChange: @escaping () -> Void) throws(Errno) {
     (self.loop, self.onChange) = (loop, onChange)
     notifications = try NetlinkSocket(.route)
@@ -21,7 +22,7 @@ final class HostLinks: EventSource {
     try loop.register(notifications.rawValue, .readable, self)
   }
 
-  /// Lists the networks in which the host has neighbours by Ethernet.
+  /// Returns the host's networks that have Ethernet neighbors.
   static func read() throws(Errno) -> [Announcer.Link] {
     var kernel = try NetlinkSocket(.route)
     var links: [Announcer.Link] = []
@@ -42,7 +43,7 @@ final class HostLinks: EventSource {
   func close() { loop.deregister(notifications.rawValue) }
 
   func ready(_ readiness: Epoll.Readiness) {
-    // Everything is read anew, whatever the notifications said.
+    // The contents of the notifications are ignored, because all links are read again.
     _ = try? notifications.receivePending()
     onChange()
   }

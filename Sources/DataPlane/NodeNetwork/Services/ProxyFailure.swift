@@ -1,4 +1,4 @@
-/// The kernel did not do what the proxy asked. The text says what that was, and why.
+/// A failed kernel operation of the proxy. The description contains the operation and the cause.
 public struct ProxyFailure: Error, Equatable, CustomStringConvertible {
   public let description: String
 

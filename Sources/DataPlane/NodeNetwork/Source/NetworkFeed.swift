@@ -4,9 +4,9 @@ import Linux
 public import NodeNetworkCore
 public import StoreClient
 
-/// Brings the network's records to a proxy or a name server: first all of them, then each change.
+/// Delivers the network records to a proxy or a name server: first the full list, then each change.
 ///
-/// Every verb is for the loop's thread.
+/// All methods must be called on the loop's thread.
 public final class NetworkFeed {
   private let stop: () -> Void
 
@@ -16,7 +16,7 @@ public final class NetworkFeed {
     case file(String)
   }
 
-  /// A file cannot be read or followed.
+  /// The file cannot be read or watched.
   public struct Failure: Error, CustomStringConvertible {
     public let description: String
   }

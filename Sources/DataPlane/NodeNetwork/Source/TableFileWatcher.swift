@@ -4,8 +4,8 @@ import Linux
 import NetworkModel
 import NodeNetworkCore
 
-/// Reads a `TableFile` again whenever it is written or replaced. A version with a mistake is an
-/// error at the start; later it is logged, and the last good one stands.
+/// Reloads a `TableFile` whenever it is written or replaced. An invalid file is an error at
+/// startup. Later, it is logged and the last valid version stays in effect.
 final class TableFileWatcher {
   private let path: String
   private let logger: Logger
@@ -22,7 +22,7 @@ final class TableFileWatcher {
     self.logger = logger
     self.deliver = { batch in loop.atIterationEnd { deliver(batch) } }
     do {
-      // The watch comes first, so that no version is missed.
+      // Start the watch before reading, so that no version is missed.
       watch = try DirectoryWatchSource(loop: loop) { [weak self] in self?.directoryChanged($0) }
       _ = try watch?.add(Files.directory(of: path))
       try read()
@@ -53,7 +53,7 @@ final class TableFileWatcher {
     let text = try Files.read(path)
     guard text != self.text else { return }
     self.text = text
-    // A command whose output was redirected leaves such a file when it fails.
+    // A failed command with redirected output leaves an empty file.
     guard !text.isEmpty else {
       throw NetworkFeed.Failure(description: "the file is empty; to remove all Services, write []")
     }

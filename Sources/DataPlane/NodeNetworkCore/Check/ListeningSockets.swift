@@ -1,8 +1,8 @@
 public import Base
 
-/// Reads a file such as /proc/net/tcp or /proc/net/udp6.
+/// A parser for files such as /proc/net/tcp and /proc/net/udp6.
 public enum ListeningSockets {
-  /// Returns the addresses and ports at which processes wait for new clients.
+  /// Returns the addresses and ports of the listening sockets.
   public static func endpoints(in text: String, of transport: IPProtocol) -> [IPEndpoint] {
     // The kernel calls a UDP socket without a peer "closed".
     let listeningState = transport == .tcp ? "0A" : "07"
@@ -24,7 +24,7 @@ public enum ListeningSockets {
       guard let word = UInt32(digits.dropFirst(start).prefix(8), radix: 16) else { return nil }
       bits = bits << 32 | UInt128(UInt32(bigEndian: word))
     }
-    // An IPv6 socket takes IPv4 packets at ::ffff:a.b.c.d (RFC 4291 section 2.5.5.2).
+    // An IPv6 socket receives IPv4 packets at ::ffff:a.b.c.d (RFC 4291 section 2.5.5.2).
     return IPAddress(digits.count == 8 || bits >> 32 == 0xFFFF ? .v4 : .v6, bits: bits)
   }
 }

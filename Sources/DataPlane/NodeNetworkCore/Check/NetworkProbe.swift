@@ -2,10 +2,11 @@ public import Base
 public import HTTP
 public import JSON
 
-/// A question to a node's agent, which answers it from the kernel and from real packets.
+/// A network diagnostic request to a node agent, which responds by inspecting the kernel or by
+/// sending packets.
 public struct NetworkProbe: Hashable, Sendable {
   public let node: String
-  /// The question is asked in the network of this pod, or with nil in the node's.
+  /// The pod in whose network namespace the probe runs, or nil for the node's namespace.
   public let pod: NamespacedName?
   public let kind: Kind
 
@@ -16,20 +17,21 @@ public struct NetworkProbe: Hashable, Sendable {
   }
 
   public enum Kind: Hashable, Sendable {
-    /// The values are the name's addresses, and are none for an unknown name. It fails if no name
-    /// server answers.
+    /// Resolves a name. The values are its addresses, and are empty for an unknown name. Fails if
+    /// no name server responds.
     case resolve(String, IPFamily)
-    /// It fails if the node enforces no network policies.
+    /// Fails if the node does not enforce network policies.
     case enforcement
-    /// The values are those of the endpoints to which the kernel does not lead the frontend.
+    /// Checks a Service rule. The values are the endpoints to which the kernel does not forward the
+    /// frontend.
     case rule(Frontend, [IPEndpoint])
-    /// It fails if no route leads to the address.
+    /// Fails if there is no route to the address.
     case route(IPAddress)
-    /// It fails if packets are not forwarded.
+    /// Fails if IP forwarding is disabled.
     case forwarding(IPFamily)
     /// The values are the addresses and ports at which processes listen.
     case listeners(IPProtocol)
-    /// It fails if no TCP connection comes about.
+    /// Fails if a TCP connection cannot be established.
     case connect(IPEndpoint)
   }
 
@@ -57,7 +59,7 @@ public struct NetworkProbe: Hashable, Sendable {
 }
 
 extension NetworkProbe {
-  /// This is the request's target at the agent's port.
+  /// The HTTP request target of this probe on the agent's port.
   public var target: String {
     let arguments: [String] =
       switch kind {
@@ -79,7 +81,7 @@ extension NetworkProbe {
     return "/network/\(node)\(query.encoded)"
   }
 
-  /// Reads the query of a `target`. Returns nil for one that asks nothing known.
+  /// Parses the query of a `target`. Returns nil for an unknown probe kind.
   public init?(node: String, query: URLQuery) {
     let arguments = query.values(of: "ask")
     let second = arguments.dropFirst().first ?? ""

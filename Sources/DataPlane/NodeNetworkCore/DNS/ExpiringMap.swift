@@ -2,8 +2,9 @@ import Base
 
 /// A dictionary of bounded weight whose entries expire.
 ///
-/// Entries go into a young generation. When that has half of the weight, it replaces the old one.
-/// So the oldest entries leave first, and nothing has to be sorted or swept.
+/// New entries are added to the young generation. When it reaches half of the maximum weight, it
+/// replaces the old generation. The oldest entries are therefore evicted first, without sorting or
+/// sweeping.
 struct ExpiringMap<Key: Hashable, Value> {
   private let weightMax: Int
   private var young: [Key: (value: Value, expiry: Instant)] = [:]
@@ -14,7 +15,7 @@ struct ExpiringMap<Key: Hashable, Value> {
     self.weightMax = weightMax
   }
 
-  /// Includes the expired entries that still take room.
+  /// The number of entries, including expired entries that have not been evicted.
   var count: Int { young.count + old.count }
 
   func entry(for key: Key, at now: Instant) -> (value: Value, expiry: Instant)? {

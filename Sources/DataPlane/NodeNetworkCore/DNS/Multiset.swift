@@ -1,4 +1,4 @@
-/// A set that holds each member as often as it was added.
+/// A multiset, which counts how often each member was added.
 struct Multiset<Member: Hashable & Sendable>: Sendable {
   private var counts: [Member: Int] = [:]
   private(set) var total = 0

@@ -1,7 +1,7 @@
 public import Base
 import DNS
 
-/// The sender of a query, and the way back to it.
+/// The sender of a query, and the destination of the response.
 public struct NameClient: Hashable, Sendable {
   public let endpoint: IPEndpoint
   /// The number of the TCP connection; nil for UDP.
@@ -17,15 +17,15 @@ public struct NameClient: Hashable, Sendable {
     (self.namespace, self.receivedAt) = (namespace, receivedAt)
   }
 
-  /// The name under which the client's waiting queries and connections count.
+  /// The key under which the client's pending queries and connections are counted.
   public var owner: String { namespace ?? "\(endpoint.address)" }
 }
 
-/// A query on its way to a response. It looks up one name after another:
+/// A query that is being resolved. It may look up several names in sequence:
 ///
-///     the name asked for --alias of an ExternalName--> its target --> ...
+///     the queried name --alias of an ExternalName--> its target --> ...
 ///          | does not exist
-///          +--> the next step of the client's search --> ...
+///          +--> the next name in the client's search list --> ...
 public struct NameRequest: Hashable, Sendable {
   public let client: NameClient
   private var query: DNSMessage
@@ -35,7 +35,7 @@ public struct NameRequest: Hashable, Sendable {
   /// The aliases that lead from the question to the lookup.
   private var aliases: [ResourceRecord] = []
   private var searchNames: ArraySlice<DomainName> = []
-  /// The answer to the question itself, once a search has begun.
+  /// The answer to the original question. Set when search list expansion starts.
   private var originalAnswer: Answer?
   private var isAuthoritative = false
 
@@ -45,7 +45,8 @@ public struct NameRequest: Hashable, Sendable {
     self.client = client
     self.query = query
     self.question = question
-    // The request may wait, and a client can fill its query with records.
+    // Drop the query's records to bound memory use: the request may wait, and a client can fill its
+    // query with records.
     self.query.answer = Answer(.noError)
     lookup = Lookup(
       question: question, wantsSignatures: query.edns?.wantsSignatures ?? false,
@@ -56,14 +57,15 @@ public struct NameRequest: Hashable, Sendable {
     self.searchNames = searchNames[...]
   }
 
-  /// Takes the zone's answer to `lookup`. Returns the final answer, or nil for a further lookup.
+  /// Applies the zone's answer to `lookup`. Returns the final answer, or nil if another lookup is
+  /// needed.
   mutating func resolve(fromZone answer: Answer) -> Answer? {
     isAuthoritative = true
     guard question.type != .cname, question.type != .any, let alias = answer.records.first,
       alias.type == .cname, let target = alias.data.names.first
     else {
-      // Most clients take the first address. Their random ids spread them over all.
-      // An address's first name, though, must stay the same.
+      // Most clients use the first address, so rotate the records by the random query ID to spread
+      // the load. PTR records keep their order, because an address's first name must be stable.
       var answer = answer
       let rotation = question.type == .ptr ? 0 : Int(query.id) % max(answer.records.count, 1)
       if rotation > 0 {
@@ -77,7 +79,8 @@ public struct NameRequest: Hashable, Sendable {
     return nil
   }
 
-  /// Does the same for an answer whose aliases have been followed, such as an upstream's.
+  /// Applies an answer whose aliases are already resolved, such as an upstream's. Returns the final
+  /// answer, or nil if another lookup is needed.
   mutating func resolve(_ answer: Answer) -> Answer? {
     if answer.code == .noSuchName, let searchName = searchNames.popFirst() {
       originalAnswer = originalAnswer ?? answer
@@ -100,8 +103,8 @@ public struct NameRequest: Hashable, Sendable {
     return .respond(response, bytesMax: bytesMax, to: client)
   }
 
-  /// After a failure, or a name without addresses, glibc searches on and musl does not. The client
-  /// then gets the plain answer, and searches by itself.
+  /// After a failure, or a name without addresses, glibc continues the search and musl does not.
+  /// The client then gets the original answer and searches by itself.
   private func endsSearch(_ answer: Answer) -> Bool {
     answer.code == .noError
       && (searchNames.isEmpty || answer.records.contains { $0.type == question.type })

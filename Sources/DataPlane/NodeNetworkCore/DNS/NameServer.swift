@@ -1,7 +1,7 @@
 public import Base
 public import DNS
 
-/// All decisions of a node's name server.
+/// The state machine of a node's DNS server.
 ///
 ///     query --> admitted? --> zone ------------------------> response
 ///                               | not the cluster's name        ^
@@ -20,9 +20,9 @@ public struct NameServer {
 
   public enum Event {
     case received(Bytes, from: NameClient)
-    /// Answers `readResolver`; with an empty configuration if the client is no known pod.
+    /// The result of `readResolver`. The configuration is empty if the client is not a known pod.
     case resolverRead(NameRequest, ResolverConfiguration)
-    /// Answers `forward`.
+    /// The result of `forward`.
     case attemptEnded(UpstreamAttempt, UpstreamAttempt.Outcome)
     case upstreamsChanged([String])
     case stubDomainAdded(DomainName, servers: [String])
@@ -33,13 +33,13 @@ public struct NameServer {
     /// Read the resolv.conf of the pod that has sent the request.
     case readResolver(NameRequest)
     case forward(UpstreamAttempt)
-    /// Tell the pod with this address that its namespace has exceeded a budget.
+    /// Report that the namespace of the pod with this address has exceeded a budget.
     case reportExcess(IPAddress)
     case count(CounterEvent)
     case log(LogMessage)
   }
 
-  /// The things that metrics count, and that no other effect shows.
+  /// The events that metrics count and that no other effect reports.
   public enum CounterEvent: Hashable {
     case cacheHit, cacheMiss, overload, droppedQuery
   }
@@ -98,11 +98,11 @@ public struct NameServer {
     effects.append(.reportExcess(client.endpoint.address))
   }
 
-  /// Makes a request of the bytes, or tells the client why not.
+  /// Parses and validates a query. Returns nil if it is ignored or rejected with an error response.
   private mutating func admit(
     _ bytes: Bytes, from client: NameClient, into effects: inout [Effect]
   ) -> NameRequest? {
-    // Two servers that responded to responses would never stop.
+    // Ignore responses. Otherwise, two servers could respond to each other forever.
     guard var query = DNSMessage(headerOf: bytes), !query.flags.contains(.response) else {
       return nil
     }
@@ -110,7 +110,8 @@ public struct NameServer {
       effects.append(.respond(query.response(Answer(code)), bytesMax: 512, to: client))
       return nil
     }
-    // It is read first, so that a refusal too has the OPT record (RFC 6891 §6.1.1).
+    // Decode the full query first, so that error responses also have the OPT record (RFC 6891
+    // §6.1.1).
     do {
       query = try DNSMessage(decoding: bytes)
     } catch {
@@ -126,7 +127,7 @@ public struct NameServer {
     return NameRequest(query, question: question, from: client)
   }
 
-  /// Takes a request as far as it gets without waiting.
+  /// Resolves a request until it is complete or must wait for an upstream.
   private mutating func advance(
     _ request: NameRequest, with forwarded: Answer? = nil, at now: Instant,
     into effects: inout [Effect]

@@ -1,17 +1,18 @@
 import Base
 import DNS
 
-/// Decides when the server may walk a pod's search list in the pod's stead.
+/// Decides when the server may expand a pod's search list on the pod's behalf.
 ///
-/// A pod that wants `api.example.com` first asks for `api.example.com.<namespace>.svc.<domain>`,
-/// and then for three or more other names. The server can answer the first question with an alias
-/// for the name at which that search would end. A question does not say that it begins a search,
-/// and a wrong guess would send the pod to a stranger. So all of this must hold:
+/// To resolve `api.example.com`, a pod first queries `api.example.com.<namespace>.svc.<domain>`,
+/// and then three or more other names. The server can answer the first query with an alias for the
+/// name at which the search would end. A query does not indicate that it starts a search, and a
+/// wrong guess would send the pod to an unrelated host. All of these conditions must therefore
+/// hold:
 ///
-/// - No Service or endpoint could ever have the name. `db-0.app.<namespace>.svc.<domain>` may be
-///   meant as it stands, and must not become `db-0.app` of the internet while its pod is away.
+/// - No Service or endpoint could have the name. `db-0.app.<namespace>.svc.<domain>` may be a fully
+///   qualified name, and must not resolve to the external `db-0.app` while its pod is down.
 /// - The pod's own resolv.conf makes this name the first step of a search.
-/// - The question is not a later step of a search that the pod has begun.
+/// - The query is not a later step of a search that the pod has already started.
 struct SearchExpansion {
   private let domain: DomainName
   private var laterSteps = ExpiringMap<Step, Void>(weightMax: stepsMax)
@@ -28,7 +29,8 @@ struct SearchExpansion {
     self.domain = domain
   }
 
-  /// Tells whether a question is worth a look at the client's resolv.conf.
+  /// Returns whether a question might start a search, so that the client's resolv.conf must be
+  /// read.
   func mayApply(to question: Question) -> Bool {
     guard question.type == .a || question.type == .aaaa,
       let labels = question.name.relativeName(in: domain)?.labels
@@ -37,7 +39,8 @@ struct SearchExpansion {
     return labels.count > 4 && labels.last == "svc" && !labels[0].hasPrefix("_")
   }
 
-  /// Lists the names that the client would try after `name`; none if that is not certain.
+  /// Returns the names that the client would try after `name`, or an empty list if that is
+  /// uncertain.
   mutating func steps(
     after name: DomainName, of client: IPAddress, resolver: ResolverConfiguration, at now: Instant
   ) -> [DomainName] {
@@ -51,7 +54,7 @@ struct SearchExpansion {
     for step in steps where step.relativeName(in: first) != nil {
       laterSteps.insert((), for: Step(client: client, name: step), until: now + Self.searchTimeMax)
     }
-    // C libraries differ about steps that are no valid names.
+    // C libraries handle invalid names in a search list differently.
     guard steps.count == resolver.searches.count, stem.labels.count <= resolver.dotsThreshold,
       laterSteps.entry(for: Step(client: client, name: name), at: now) == nil
     else { return [] }

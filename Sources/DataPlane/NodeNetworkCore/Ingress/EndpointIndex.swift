@@ -2,10 +2,10 @@ public import Base
 public import NetworkModel
 import Objects
 
-/// The endpoints that are to get each backend's requests, with their weights.
+/// The endpoints that should receive each backend's requests, with their weights.
 public typealias BackendEndpoints = [IngressRoute.Backend: [IPEndpoint: Int]]
 
-/// Keeps the endpoints of the backends that a node's Ingresses name.
+/// Tracks the endpoints of the backends that a node's Ingresses reference.
 struct EndpointIndex: Sendable {
   private(set) var selected: BackendEndpoints = [:]
   private var slices: [ServiceName: [String: EndpointsRecord]] = [:]
@@ -18,7 +18,7 @@ struct EndpointIndex: Sendable {
       uniqueKeysWithValues: desired.map { ($0, selected[$0] ?? selectEndpoints(for: $0)) })
   }
 
-  /// Returns whether a backend has other endpoints or weights now.
+  /// Applies the changes, and returns whether the endpoints or weights of any backend changed.
   mutating func apply(_ changes: [NetworkChange]) -> Bool {
     var affected: Set<IngressRoute.Backend> = []
     for case .endpoints(let service, let slice, let record) in changes {
@@ -42,7 +42,7 @@ struct EndpointIndex: Sendable {
     slices[service]?.values.lazy.flatMap(\.endpoints).first { $0.address == address }?.node
   }
 
-  /// As at a cluster IP, terminating endpoints serve only where no other is ready.
+  /// As with a cluster IP, terminating endpoints are used only if no endpoint is ready.
   private func selectEndpoints(for backend: IngressRoute.Backend) -> [IPEndpoint: Int] {
     var found: [EndpointsRecord.State: [(group: String?, server: IPEndpoint)]] = [:]
     for (_, slice) in slices[backend.service] ?? [:] {

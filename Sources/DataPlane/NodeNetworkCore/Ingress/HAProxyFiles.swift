@@ -1,9 +1,9 @@
 public import Base
 import NetworkModel
 
-/// The files from which haproxy 2.6 or later serves a `RouteTable`. They name each other relative
-/// to their directory. Routes and filters are data for a fixed Lua script, in `Scripts/`. Only
-/// validated names and numbers appear in the configuration.
+/// The files from which haproxy 2.6 or later serves a `RouteTable`. They refer to each other by
+/// relative path. Routes and filters are data for a fixed Lua script, in `Scripts/`. Only validated
+/// names and numbers appear in the configuration.
 public struct HAProxyFiles {
   private let table: RouteTable
   private let endpoints: BackendEndpoints
@@ -11,17 +11,17 @@ public struct HAProxyFiles {
   private let clusterRanges: [IPRange]
 
   public static let configurationName = "haproxy.cfg"
-  /// This certificate is shown where no Ingress has one.
+  /// The certificate that is served if no Ingress provides one.
   public static let fallbackCertificate = "fallback.pem"
   /// haproxy uses this directory as its root. It contains only sockets.
   public static let jail = "jail"
-  /// The socket through which the script has passwords checked.
+  /// The socket to which the script sends password checks.
   public static let proxySocket = "\(jail)/proxy.sock"
   /// The command that prints a record's name and a message for each invalid pattern.
   public static let patternsCommand = "show invalid-patterns"
-  /// This variable of the environment names the socket at which haproxy takes commands.
+  /// The environment variable that holds the path of haproxy's admin socket.
   public static let socketVariable = "ADMIN_SOCKET"
-  /// So many of the longest names fit into a line of haproxy's list of certificates.
+  /// The number of maximum-length names that fit on one line of haproxy's certificate list.
   private static let exceptionsMax = 250
 
   /// `clusterRanges` are the ranges of pod and Service IPs.
@@ -50,7 +50,7 @@ public struct HAProxyFiles {
     return scripts.sorted { $0.name < $1.name } + generated
   }
 
-  /// Returns a configuration that is valid exactly if haproxy can load this certificate.
+  /// Returns a configuration that is valid if and only if haproxy can load this certificate.
   public static func validationConfiguration(of file: String, isAuthority: Bool) -> String {
     let options = isAuthority ? "crt \(fallbackCertificate) verify required ca-file" : "crt"
     return "frontend trial\n  timeout client 1s\n  bind unix@trial.sock ssl \(options) \(file)\n"
@@ -209,14 +209,14 @@ public struct HAProxyFiles {
     table.directHosts.map { "\($0.listener)/\($0.host) \($0.backend.name)\n" }.joined()
   }
 
-  /// The first line is for clients that no other line serves. A certificate is shown only for the
-  /// hosts that its Ingress names, whichever names it has itself.
+  /// The certificate list. The first line is the default. A certificate is served only for the
+  /// hosts in its Ingress, regardless of the names that it contains.
   private var certificates: String {
     let named = table.certificates.filter { !$0.key.isEmpty }.sorted { $0.key < $1.key }
     let exactHosts = named.map(\.key).filter { !$0.hasPrefix("*") }
     let byWildcard = Dictionary(grouping: exactHosts) { "*" + String($0.drop { $0 != "." }) }
     let lines = named.map { host, file in
-      // haproxy would prefer a wildcard's elliptic key to a precise host's RSA key.
+      // haproxy would otherwise prefer a wildcard's ECDSA key to an exact host's RSA key.
       let exceptions = (byWildcard[host] ?? []).filter { table.certificates[$0] != file }
       return "\(file) \(host)\(exceptions.prefix(Self.exceptionsMax).map { " !\($0)" }.joined())\n"
     }

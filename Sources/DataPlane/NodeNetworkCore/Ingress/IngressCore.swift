@@ -3,15 +3,16 @@ public import Objects
 public import EtcdAPI
 public import NetworkModel
 
-/// Decides when a node's haproxy is told what, and what the node reports of it.
+/// The state machine that decides when to update a node's haproxy, and what status to report.
 ///
-///     unlisted --records and endpoints--> due --order--> under way --done--> current
+///     unlisted --records and endpoints--> due --serve--> in flight --done--> current
 ///                                          ^                 | failed           | change
-///                                          +----- pause -----+------------------+
+///                                          +---- backoff ----+------------------+
 ///
-/// One order is under way at a time, so a burst of changes costs two reloads. None is given before
-/// both lists are there: until then the haproxy of an earlier proxy goes on serving. Reloads take
-/// CPU time and eventually end all namespaces' old connections, so each has a budget for them.
+/// At most one update is in flight, so a burst of changes costs two reloads. No update is sent
+/// before both lists have loaded; until then, the haproxy of an earlier proxy keeps serving.
+/// Reloads use CPU and eventually close old connections of all namespaces, so each namespace has a
+/// reload budget.
 public struct IngressCore: Core, Sendable {
   private var store: IngressStoreSync
   /// The records to serve. They are older than the store's while a namespace waits for its budget.
@@ -26,7 +27,7 @@ public struct IngressCore: Core, Sendable {
   private var failures = 0
   private var random: PRNG
 
-  /// Everything that haproxy is to serve. Without records it is to end.
+  /// Everything that haproxy must serve. If there are no records, haproxy must be stopped.
   public struct DesiredState: Hashable, Sendable {
     public let records: [String: IngressRecord]
     public let endpoints: BackendEndpoints
@@ -39,23 +40,24 @@ public struct IngressCore: Core, Sendable {
     case batch(NetworkBatch)
     case served(faults: [String: [IngressFault]])
     case failed(reason: String)
-    /// The newest process of haproxy has ended.
+    /// The newest haproxy process has exited.
     case exited
-    /// Requests for a record were refused, because its namespace has exceeded a budget.
+    /// Requests for a record were rejected, because its namespace has exceeded a budget.
     case overloaded(record: String, IngressFault)
   }
 
   public enum Effect: Hashable, Sendable {
-    /// The shell answers with `served` or `failed`.
+    /// Apply the desired state. The caller responds with `served` or `failed`.
     case serve(DesiredState)
-    /// Pods that left their Services up to this revision need not wait for haproxy any longer.
+    /// haproxy has dropped the endpoints removed up to this revision, so their pods need not wait
+    /// for it.
     case revisionApplied(revision: Int64)
     case store(StoreEffect)
     case wake(Instant)
     case log(LogMessage)
   }
 
-  /// This keeps a haproxy that ends right after each start from taking a whole processor.
+  /// The delay keeps a crash-looping haproxy from using an entire CPU.
   private static let restartDelay = Duration.milliseconds(100)
   private static let portRetryInterval = Duration.seconds(5)
   private static let overloadReportDuration = Duration.seconds(60)
@@ -138,7 +140,7 @@ public struct IngressCore: Core, Sendable {
     guard store.records[record] != nil, store.report?.faults[record]?.contains(overload) != true
     else { return }
     store.report?.faults[record, default: []].insert(overload, at: 0)
-    // The next order replaces the report, and so removes the fault.
+    // The next update replaces the report, which clears the fault.
     setDue(by: now + Self.overloadReportDuration)
   }
 

@@ -3,7 +3,7 @@ import NetworkModel
 
 extension IngressRoute {
   /// The text that identifies the route's match. A request is looked up as `<path>/?`, and matches
-  /// the keys that begin this text:
+  /// every key that is a prefix of that text:
   ///
   ///     Prefix /docs or /docs/    /docs/     matches /docs and /docs/a, but not /docsets
   ///     Exact /docs               /docs/?    is longer, and no path has a question mark

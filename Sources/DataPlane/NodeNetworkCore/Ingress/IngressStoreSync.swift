@@ -4,14 +4,14 @@ import Informers
 import JSON
 import NetworkModel
 
-/// Holds a node's dealings with the store: it follows the records, and writes the report.
+/// A node's store access for Ingresses: it watches the records and writes the status report.
 struct IngressStoreSync: Sendable {
   private(set) var records: [String: IngressRecord] = [:]
-  /// This is the revision at which `records` last changed; zero until they are listed.
+  /// The revision at which `records` last changed, or zero until they are listed.
   private(set) var revision: Int64 = 0
   /// The names of the records that have changed since the caller last emptied this set.
   var changedNames: Set<String> = []
-  /// A node without records has nothing to report.
+  /// The status report to write. Nil if the node has no records.
   var report: IngressReport?
   private var feed: PrefixFeed
   private let reportKey: Bytes
@@ -50,7 +50,6 @@ struct IngressStoreSync: Sendable {
     }
   }
 
-  /// Makes the calls that are due.
   mutating func sendDueCalls(now: Instant, _ effects: inout [IngressCore.Effect]) {
     updateRecords(nil, now: now, &effects)
     if case .backingOff(let until) = writeState, until <= now { writeState = .idle(written: nil) }
@@ -70,12 +69,12 @@ struct IngressStoreSync: Sendable {
       changedNames.formUnion(exchange(&records, with: [:]).keys)
       apply(values)
     case .changed(let changes): if !changes.isEmpty { apply(changes) }
-    // The proxy's feed tells that the store is away.
+    // The proxy's own feed already reports that the store is unavailable.
     case .paused: break
     }
   }
 
-  /// A value that is no JSON counts as removed.
+  /// Applies the changes. A value that is not valid JSON is treated as deleted.
   private mutating func apply(_ changes: [Informer.Change]) {
     revision = feed.informer.revision
     for change in changes {

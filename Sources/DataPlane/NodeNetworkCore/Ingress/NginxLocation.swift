@@ -32,7 +32,7 @@ struct NginxLocation: Equatable {
           owner: entry.owner, host: entry.route.host,
           kind: usesRegex && kind != .regex ? .regexOrPrefix : kind, path: path,
           isBlocked: entry.isBlocked)
-        // nginx takes the first regular expression that matches, but the longest prefix.
+        // nginx uses the first regular expression that matches, but the longest prefix.
         let length = usesRegex ? written.utf8.count : kind == .exact ? .max : path.utf8.count
         ranked.append(((length, ExactString(written), -ranked.count), location))
       }

@@ -8,7 +8,7 @@ public struct PasswordQueue<Client> {
   /// The clients of each check that is waiting or running. Equal checks are computed once.
   private var clients: [Check: [Client]] = [:]
   private var running: Check?
-  /// The `start` of the check that ran last. An idle namespace saves no time for later.
+  /// The `start` of the check that ran last. An idle namespace does not accumulate credit.
   private var time = 0
 
   public struct Check: Hashable, Sendable {

@@ -13,7 +13,8 @@ public struct RouteTable: Equatable, Sendable {
   /// The name of each host's certificate file.
   private(set) var certificates: [String: String] = [:]
   private var backendFiles: [IngressRecord.Certificate: String] = [:]
-  /// The listeners besides the node's own two, with the records that use them.
+  /// The listeners in addition to the node's default HTTP and HTTPS ones, with the records that use
+  /// them.
   private var additionalListeners: [IngressListener: [String]] = [:]
 
   /// The settings of the record that a route belongs to.
@@ -50,7 +51,7 @@ public struct RouteTable: Equatable, Sendable {
     case rejected(reason: String)
   }
 
-  /// Merges the records, and adds to `faults` whatever it has to leave out.
+  /// Merges the records, and adds a fault to `faults` for everything that is skipped.
   public init(
     _ records: [String: IngressRecord],
     certificateStatuses: [IngressRecord.Certificate: CertificateStatus],

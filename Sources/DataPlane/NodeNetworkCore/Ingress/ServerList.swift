@@ -12,7 +12,7 @@ public struct ServerList {
 
   var name: String { backend.name }
 
-  /// haproxy answers this command with the `listing` that the functions below take.
+  /// The command whose response is the `listing` parameter of the methods below.
   public var listCommand: String { "show servers state \(name)" }
 
   func section(with endpoints: [IPEndpoint: Int]) -> String {
@@ -26,8 +26,9 @@ public struct ServerList {
     return lines.joined(separator: "\n  ")
   }
 
-  /// New servers come first, so that the backend is never empty in between. haproxy refuses to
-  /// delete a server that has connections; that one stays disabled until a later change.
+  /// Returns the commands that update the servers. New servers are added first, so that the backend
+  /// is never empty. haproxy does not delete a server that has connections; it stays disabled until
+  /// a later change.
   public func commands(from listing: String, to endpoints: [IPEndpoint: Int]) -> [String] {
     var existing = Self.servers(in: listing)
     var commands: [String] = []
@@ -47,7 +48,7 @@ public struct ServerList {
     return commands
   }
 
-  /// Tells whether exactly these endpoints get requests, by these weights.
+  /// Returns whether exactly these endpoints are enabled in the listing, with these weights.
   public func matches(_ endpoints: [IPEndpoint: Int], in listing: String) -> Bool {
     let enabled = Self.servers(in: listing).filter(\.value.isEnabled)
     let endpoints = distinct(endpoints)

@@ -2,17 +2,17 @@ public import Base
 public import EtcdAPI
 public import NetworkModel
 
-/// Draws the traffic for load balancers' addresses to this node, by answering ARP and neighbour
-/// discovery for those that it holds.
+/// Attracts the traffic for load balancer IPs to this node, by responding to ARP and neighbor
+/// discovery requests for the addresses that it holds.
 ///
-/// No device ever gets such an address. The proxy's rules take the packets for a Service's ports,
-/// and the host's own servers stay out of reach there. A process that is killed or hangs answers no
-/// more, and leaves nothing in the kernel.
+/// The addresses are never assigned to a device. The proxy's rules handle the packets for Service
+/// ports, and the host's own servers are unreachable at these addresses. A killed or hung process
+/// stops responding and leaves no state in the kernel.
 public struct Announcer: Core, Sendable {
   private let node: String
   private var links: [Link] = []
   private var records: [IPAddress: BalancerRecord] = [:]
-  /// The addresses for which this node is chosen, in order.
+  /// The addresses for which this node is listed, in order.
   private var bindings: [Binding] = []
   private var elections: [IPAddress: AnnouncerElection] = [:]
   private var reporter: LeasedReporter<BalancerReport>
@@ -22,7 +22,8 @@ public struct Announcer: Core, Sendable {
   private var random: PRNG
 
   static let interval = Duration.milliseconds(125)
-  /// This outlasts an election in the store, and the client's move to another member.
+  /// The timeout is longer than a store leader election plus the client's failover to another
+  /// member.
   private static let storeTimeout = Duration.seconds(15)
 
   /// An Ethernet device of the host, with one of its networks.
@@ -38,7 +39,7 @@ public struct Announcer: Core, Sendable {
     }
   }
 
-  /// An address, and the link on which neighbours ask for it.
+  /// An address, and the link on which neighbors resolve it.
   public struct Binding: Hashable, Sendable {
     public let address: IPAddress
     public let link: Link
@@ -46,7 +47,7 @@ public struct Announcer: Core, Sendable {
 
   public enum Event: CoreEvent, Sendable {
     case tick
-    /// These are all records that the store has.
+    /// All load balancer records in the store.
     case records([IPAddress: BalancerRecord])
     case links([Link])
     /// The IP families for which the node has an established BGP session.
@@ -56,7 +57,7 @@ public struct Announcer: Core, Sendable {
   }
 
   public enum Effect: Hashable, Sendable {
-    /// From now on the beats and the questions for exactly these are wanted.
+    /// Listen for heartbeats and neighbor requests for exactly these addresses.
     case listen([Binding])
     case send(EthernetFrame, link: UInt32)
     case store(StoreEffect)
@@ -80,7 +81,7 @@ public struct Announcer: Core, Sendable {
     for event in events { handle(event, now: now, &effects) }
     let hasChanged = decide(now: now, &effects)
     if isTick || hasChanged { sendHeartbeats(&effects) }
-    // Answers come last, since a beat of this very step may have cost the node an address.
+    // Respond last, because a heartbeat in this step may have made the node release an address.
     for case .frame(let frame, let link) in events { respond(frame, on: link, &effects) }
     if let call = reporter.nextCall(now: now) {
       calls += 1
@@ -131,7 +132,7 @@ public struct Announcer: Core, Sendable {
     }
   }
 
-  /// Returns whether an address has come or gone.
+  /// Updates the elections, and returns whether an address was acquired or released.
   private mutating func decide(now: Instant, _ effects: inout [Effect]) -> Bool {
     let hasStore = lastStoreContact.map { now - $0 < Self.storeTimeout } ?? false
     for binding in bindings { elections[binding.address]?.decide(hasStore: hasStore) }
@@ -166,7 +167,7 @@ public struct Announcer: Core, Sendable {
   private func respond(_ frame: EthernetFrame, on index: UInt32, _ effects: inout [Effect]) {
     guard let request = NeighbourRequest(frame), elections[request.address]?.isHolder == true,
       let link = link(for: request.address), link.index == index,
-      // A bridge may send the host's own question back to it.
+      // A bridge may send the host's own request back to it.
       frame.source != link.macAddress
     else { return }
     effects.append(.send(request.response(from: link.macAddress), link: index))

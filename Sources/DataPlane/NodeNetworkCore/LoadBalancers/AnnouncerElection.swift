@@ -2,7 +2,7 @@ import NetworkModel
 
 /// Decides whether this node announces one address for which it is listed.
 ///
-///     standby --it is listed first and no node has taken over, or the holder is silent--> holder
+///     standby --it is listed first and no node has taken over, or the holder times out--> holder
 ///        ^                                                                                  |
 ///        +------------------it receives a better claim, or it is partitioned----------------+
 ///
@@ -15,28 +15,28 @@ struct AnnouncerElection: Sendable {
   var record: BalancerRecord {
     didSet {
       ticksSinceHeartbeat = ticksSinceHeartbeat.filter { record.nodes.contains($0.key) }
-      // The new first node gets its time to speak up.
+      // Give the new first node time to claim the address.
       if record.term != oldValue.term { ticksSinceClaim = 0 }
     }
   }
-  /// The term in which this node began to hold the address; nil while it stands by.
+  /// The term in which this node acquired the address, or nil while it is a standby.
   private(set) var heldSince: Int64?
   private let node: String
-  /// The ticks since the last beat of each of the record's nodes that is still heard.
+  /// The ticks since the last heartbeat of each listed node that has not timed out.
   private var ticksSinceHeartbeat: [String: Int] = [:]
   /// The ticks since another node's last claim, and the term of that claim.
   private var ticksSinceClaim = 0
   private var claimedTerm: Int64 = 0
-  /// The ticks since the neighbours may last have learnt of another station.
+  /// The ticks since neighbors may last have learned another MAC address for this IP.
   private var ticksSinceConflict = 0
   /// The ticks since this node was listed or its process started.
   private var age = 0
 
-  /// A node counts as lost after this many ticks without a beat.
+  /// A node is considered down after this many ticks without a heartbeat.
   private static let timeoutTicks = 6
-  /// A node lets each one before it try for this many ticks.
+  /// The ticks that a node waits for each preceding node to take over.
   private static let takeoverDelayTicks = 2
-  /// Announcements may be lost, so the first follow each other closely.
+  /// Announcements may be lost, so they are repeated on each of the first ticks.
   private static let initialAnnouncementTicks = 4
   private static let reannounceTicks = 80
 
@@ -47,7 +47,7 @@ struct AnnouncerElection: Sendable {
 
   var isHolder: Bool { heldSince != nil }
 
-  /// Tells whether the neighbours are to be told of the address at this tick.
+  /// Whether the address must be announced to the neighbors on this tick.
   var shouldAnnounce: Bool {
     isHolder
       && (ticksSinceConflict <= Self.initialAnnouncementTicks
@@ -68,7 +68,8 @@ struct AnnouncerElection: Sendable {
     let isListed = record.nodes.contains(other)
     if isListed { ticksSinceHeartbeat[other] = 0 }
     guard status.isHolder else {
-      // The first node leaves the address here. Only a claim in this term moves this node up.
+      // The first node has not claimed the address, so this node keeps it. Only a claim in the
+      // current term promotes this node.
       if isHolder, other == record.nodes.first, status.term == record.term {
         heldSince = record.term
       }
@@ -82,11 +83,11 @@ struct AnnouncerElection: Sendable {
     }
   }
 
-  /// Takes the address or lets it go, by all that was heard.
+  /// Acquires or releases the address, based on the received heartbeats.
   mutating func decide(hasStore: Bool) {
     let needsWitness = !mayHoldAlone(hasStore: hasStore)
     if needsWitness, ticksSinceHeartbeat.isEmpty {
-      // Silence says nothing about the others while this node is deaf.
+      // This node may be partitioned, so missing heartbeats prove nothing about other nodes.
       (heldSince, ticksSinceClaim) = (nil, 0)
       return
     }
@@ -97,7 +98,8 @@ struct AnnouncerElection: Sendable {
       precedingNodes.isEmpty && hasStore && hasListened && claimedTerm < record.term
     let takeoverDelay =
       Self.takeoverDelayTicks * precedingNodes.count { ticksSinceHeartbeat[$0] != nil }
-    // Only a beat from well within the silence shows that the fault is the holder's.
+    // Only a recent heartbeat from another node shows that the holder failed, and not this node's
+    // link.
     let hasWitness = ticksSinceHeartbeat.contains { $0.value <= Self.timeoutTicks / 2 }
     let isVacant =
       ticksSinceClaim >= Self.timeoutTicks + takeoverDelay && (hasWitness || !needsWitness)
@@ -109,8 +111,8 @@ struct AnnouncerElection: Sendable {
   /// The nodes that come before this one.
   private var precedingNodes: ArraySlice<String> { record.nodes.prefix { $0 != node } }
 
-  /// A node that hears none of the others needs the store on its side. Of two nodes, either may be
-  /// the one that is left; of three, only the first goes on alone.
+  /// Whether this node may hold the address without heartbeats from other nodes. It must then reach
+  /// the store. With two nodes, either one may continue alone; with three, only the first.
   private func mayHoldAlone(hasStore: Bool) -> Bool {
     record.nodes.count == 1 || hasStore && (record.nodes.count == 2 || precedingNodes.isEmpty)
   }

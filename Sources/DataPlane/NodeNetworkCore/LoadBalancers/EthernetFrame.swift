@@ -11,10 +11,10 @@ public struct EthernetFrame: Hashable, Sendable {
   public enum Kind: UInt16, Sendable {
     case arp = 0x0806
     case ipv6 = 0x86DD
-    /// IEEE 802 leaves this type to local use.
+    /// An EtherType that IEEE 802 reserves for local use.
     case heartbeat = 0x88B5
 
-    /// Returns the kind of the frames that ask for an address of this family.
+    /// Returns the kind of frame that resolves an address of this family.
     public static func neighborDiscovery(for family: IPFamily) -> Kind {
       family == .v4 ? .arp : .ipv6
     }

@@ -3,8 +3,8 @@ public import JSON
 public import NetworkModel
 public import Objects
 
-/// Knows what to answer at each `healthCheckNodePort`. A balancer outside of the cluster asks there
-/// whether this node has endpoints of a Service whose `externalTrafficPolicy` is `Local`.
+/// Computes the response of each `healthCheckNodePort`. An external load balancer uses that port to
+/// check whether this node has endpoints of a Service whose `externalTrafficPolicy` is `Local`.
 public struct HealthChecks: Sendable {
   /// The port of each Service that has one.
   public private(set) var ports: [ServiceName: UInt16] = [:]
@@ -31,13 +31,14 @@ public struct HealthChecks: Sendable {
     }
   }
 
-  /// Counts the Service's ready endpoints on this node. A pod of two families counts once.
+  /// Returns the number of the Service's ready endpoints on this node. A dual-stack pod counts
+  /// once.
   public func endpointCount(of service: ServiceName) -> Int {
     let addresses = Set((local[service] ?? [:]).values.joined())
     return IPFamily.allCases.map { family in addresses.count { $0.family == family } }.max() ?? 0
   }
 
-  /// Makes the body of an answer, in kube-proxy's form.
+  /// Returns the response body, in kube-proxy's format.
   public func page(of service: ServiceName, isProxyReady: Bool) -> JSONValue {
     [
       "service": ["namespace": .string(service.namespace), "name": .string(service.name)],

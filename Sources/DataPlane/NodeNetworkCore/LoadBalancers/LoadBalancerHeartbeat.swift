@@ -1,26 +1,26 @@
 import Base
 
-/// A node's sign of life, with its stand on each address for which it is chosen.
+/// A node's heartbeat, with its status for each load balancer IP for which it is listed.
 ///
-/// Beats are Ethernet frames on the link of those addresses. So they try the very way that clients
-/// take, and no firewall has to be opened. They bear no signature, since whoever can send one can
-/// also take the address by ARP.
+/// Heartbeats are Ethernet frames on the link of those addresses, so they test the path that
+/// clients use and need no firewall rule. They are not signed, because anyone who can send one can
+/// also take over the address with ARP.
 public struct LoadBalancerHeartbeat: Equatable, Sendable {
   let node: String
   let statuses: [AddressStatus]
 
   struct AddressStatus: Equatable, Sendable {
     let address: IPAddress
-    /// The term of the record by which the node goes.
+    /// The term of the record that the node is using.
     let term: Int64
     let isHolder: Bool
   }
 
-  /// A multicast address of the locally administered kind, which other hosts' devices ignore.
+  /// A locally administered multicast address, which the devices of other hosts ignore.
   public static let group: [UInt8] = [0x03, 0x6B, 0x65, 0x65, 0x6C, 0x01]
   /// Other programs may use the same EtherType. The digit is the version of the format.
   private static let magic = Bytes("keelson1")
-  /// This many fit into 1,280 bytes beside the longest name of a node.
+  /// The number of statuses that fit in 1,280 bytes together with the longest node name.
   private static let statusesPerFrame = 32
 
   func frames(from macAddress: [UInt8]) -> [EthernetFrame] {
@@ -42,7 +42,7 @@ public struct LoadBalancerHeartbeat: Equatable, Sendable {
 }
 
 extension LoadBalancerHeartbeat {
-  /// Returns nil for a frame that is no beat. Bytes behind the last stand are padding.
+  /// Returns nil if the frame is not a heartbeat. Bytes after the last status are padding.
   init?(_ frame: EthernetFrame) {
     var reader = ByteReader(Bytes(frame.payload))
     do {

@@ -1,20 +1,20 @@
 public import Base
 
-/// A neighbour asks which station has an address: by ARP (RFC 826), or by a neighbour solicitation
-/// (RFC 4861 section 4.3).
+/// A request for the MAC address of an IP: an ARP request (RFC 826) or a neighbor solicitation (RFC
+/// 4861 section 4.3).
 public struct NeighbourRequest: Equatable, Sendable {
   let address: IPAddress
   private let sender: IPAddress
   private let senderMAC: [UInt8]
 
-  /// Returns nil for a frame that is no valid question.
+  /// Returns nil if the frame is not a valid request.
   init?(_ frame: EthernetFrame) {
     let packet = frame.payload
     switch frame.kind {
     case .arp:
       guard packet.count >= 28, packet.starts(with: ARP.request),
         let sender = IPAddress(octets: packet[14..<18]),
-        // Another station's announcement has the form of a question.
+        // A gratuitous ARP from another host also has the form of a request.
         let address = IPAddress(octets: packet[24..<28]), sender != address
       else { return nil }
       (self.address, self.sender, senderMAC) = (address, sender, Array(packet[8..<14]))
@@ -27,19 +27,19 @@ public struct NeighbourRequest: Equatable, Sendable {
     }
   }
 
-  /// Returns the multicast group in which neighbours ask for an address (RFC 4291 section 2.7.1).
+  /// Returns the solicited-node multicast group of an address (RFC 4291 section 2.7.1).
   public static func group(for address: IPv6Address) -> IPv6Address {
     IPv6Address(high: 0xFF02 << 48, low: 0x1_FF00_0000 | address.low & 0xFF_FFFF)
   }
 
-  /// Makes the answer that the address is at `macAddress`.
+  /// Returns the response that maps the address to `macAddress`.
   func response(from macAddress: [UInt8]) -> EthernetFrame {
     switch address.family {
     case .v4:
       let parts = [ARP.reply, macAddress, address.octets, senderMAC, sender.octets]
       return EthernetFrame(
         kind: .arp, destination: senderMAC, source: macAddress, payload: Array(parts.joined()))
-    // A host that checks whether the address is free has none at which it could be answered.
+    // A host that performs duplicate address detection has no address to which to respond.
     case .v6 where sender.bits == 0: return .announcement(address, at: macAddress)
     case .v6:
       let packet = NDP.advertisement(of: address, at: macAddress, to: sender)
@@ -49,8 +49,8 @@ public struct NeighbourRequest: Equatable, Sendable {
 }
 
 extension EthernetFrame {
-  /// Tells all neighbours, unasked, that an address is at `macAddress` now (RFC 5227 section 2.3,
-  /// RFC 4861 section 7.2.6).
+  /// Returns an unsolicited announcement to all neighbors that an address is now at `macAddress`
+  /// (RFC 5227 section 2.3, RFC 4861 section 7.2.6).
   static func announcement(_ address: IPAddress, at macAddress: [UInt8]) -> EthernetFrame {
     switch address.family {
     case .v4:
@@ -86,7 +86,7 @@ private enum NDP {
   private static let overrideFlag: UInt8 = 0x20
   private static let linkLayerAddressOption: [UInt8] = [2, 1]
 
-  /// Makes the checks of RFC 4861 section 7.1.1 on the parts that an answer is made of.
+  /// Performs the checks of RFC 4861 section 7.1.1 on the fields that the response uses.
   static func isSolicitation(_ packet: [UInt8]) -> Bool {
     guard packet.count >= 64, packet[6...7] == [icmp, hopLimit],
       packet[40...41] == [solicitationType, 0]
@@ -110,7 +110,8 @@ private enum NDP {
     return packet
   }
 
-  /// Sums up both addresses, the message, its length and its protocol (RFC 8200 section 8.1).
+  /// Returns the checksum of both addresses, the message, its length and its protocol (RFC 8200
+  /// section 8.1).
   private static func checksum(_ packet: ArraySlice<UInt8>) -> UInt16 {
     var sum = packet.count - 40 + Int(icmp)
     for offset in stride(from: 8, to: packet.count, by: 2) {

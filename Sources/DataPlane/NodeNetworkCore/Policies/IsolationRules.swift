@@ -2,19 +2,22 @@ import Base
 import Netlink
 import NetworkModel
 
-/// The chains that hold the new connections of isolated pods against their policies.
+/// The nftables chains that check new connections of isolated pods against their policies.
 ///
-/// They stand at postrouting, because what IPVS carries never passes forward. There a Service's
-/// address is an endpoint's already, and the client's is not yet hidden.
+/// They use the postrouting hook, because IPVS traffic never passes the forward hook. At that
+/// point, the Service address has been translated to an endpoint, and the client address is not yet
+/// masqueraded.
 enum IsolationRules {
-  /// A rule cannot compare two fields, so this holds each isolated pod's address twice. A pod that
-  /// a Service leads to itself is found here.
+  /// Matches hairpin traffic, which a Service sends back to the same pod. A rule cannot compare two
+  /// fields, so each element has an isolated pod's address twice.
   static let hairpin = NFTSet("selves", key: [.sourceAddress, .destinationAddress])
 
-  /// Sources are translated at 90 and later. Two chains are needed, since `accept` ends a chain.
+  /// Source NAT runs at priority 90 and later. Two chains are needed, because `accept` ends a
+  /// chain.
   private static let egressPriority: Int32 = 49
   private static let ingressPriority: Int32 = 50
-  /// IPVS has taken its packets at 99, and what is no Service's port is refused at 101.
+  /// IPVS handles its packets at priority 99, and ports that belong to no Service are rejected at
+  /// 101.
   private static let inputAfterServices: Int32 = 102
 
   /// Unlike ARP, solicitations and advertisements are IP packets, and an isolated pod needs them to

@@ -4,22 +4,24 @@ import JSON
 public import Netlink
 import NetworkModel
 
-/// Decides what a node's agent writes to the kernel for network policies, and when a pod may start.
+/// The state machine that decides which network policy rules a node agent writes to the kernel, and
+/// when a pod may start.
 ///
 ///     store watch --> policies, namespaces, all pods --+--> a table for each family --> write
 ///     agent --------> its own pods and their addresses-/                                 |
 ///                                                                              admit <---/
 ///
-/// A pod that gets its address waits until the kernel isolates it, so a policy holds from its first
-/// packet. Nothing is written before the first list: until then the table of an earlier life holds.
-/// If the kernel has no table and the store does not respond, the disk cache replaces that list.
+/// A pod that gets its address waits until the kernel isolates it, so policies apply from its first
+/// packet. Nothing is written before the first list; until then, the table of the previous agent
+/// process stays in effect. If the kernel has no table and the store does not respond, the disk
+/// cache is used instead of the list.
 public struct PolicyCore: Core, Sendable {
   private var follower: PolicyFollower
   private var writers = IPFamily.allCases.map(TableWriter.init)
   private var pods: [String: LocalPodState] = [:]
-  /// These pods wait for their `admit`, in the order of their arrival.
+  /// The pods that are waiting for `admit`, in arrival order.
   private var waiting: [String] = []
-  /// These pods wait for the write that is under way. It is nil while there is none.
+  /// The pods that are waiting for the write in flight, or nil if there is no such write.
   private var inFlight: [String]?
   private var listDeadline: Instant?
   private var hadTable = false
@@ -28,18 +30,19 @@ public struct PolicyCore: Core, Sendable {
   private var usesCache = false
 
   public enum Event: CoreEvent, Sendable {
-    /// It comes once, behind the pods that an earlier life has left. That life may have left
-    /// tables of these families.
+    /// Sent once, after the pods that the previous agent process left. `tables` lists the families
+    /// for which that process may have left a table.
     case start(tables: [IPFamily])
     /// The contents of the disk cache. It follows `start`, and only if the kernel has no table.
     case cached(Bytes)
     case tick
     case store(StoreEvent)
-    /// The agent has a pod's text, with its metadata and its spec; nil once it forgets the pod.
+    /// A pod's JSON, with its metadata and spec, or nil when the agent removes the pod.
     case podUpdated(uid: String, Bytes?)
-    /// A pod has these addresses from an earlier life of the agent, or with none gives its own up.
+    /// A pod has these addresses from the previous agent process. An empty list releases its
+    /// addresses.
     case addressesChanged(uid: String, [IPAddress])
-    /// A pod has got these addresses, and waits for its `admit`.
+    /// A pod was assigned these addresses, and is waiting for `admit`.
     case attached(uid: String, [IPAddress])
     case done([IPFamily: Outcome])
   }
@@ -49,9 +52,9 @@ public struct PolicyCore: Core, Sendable {
     /// Replace the disk cache, or with nil remove it. Later writes must wait for this, so that the
     /// cache never allows what the kernel has already denied.
     case save(Bytes?)
-    /// The shell answers with `done`.
+    /// Write to the kernel. The caller responds with `done`.
     case write([IPFamily: Command])
-    /// The pod may start, unless there is a reason why its policies would not hold.
+    /// The pod may start, unless a reason is given why its policies cannot be enforced.
     case admit(uid: String, rejection: String?)
     case wake(Instant)
     case log(LogMessage)
@@ -59,10 +62,10 @@ public struct PolicyCore: Core, Sendable {
 
   public enum Command: Sendable {
     case apply([NFTChange])
-    /// Read the kernel's table, and write what differs from this.
+    /// Read the kernel's table, and write the differences from this layout.
     case synchronize(NFTLayout, elements: [String: [NFTElement]])
     case remove
-    /// Ask whether somebody else has written to nftables.
+    /// Check whether another process has changed nftables.
     case check
   }
 
@@ -75,16 +78,16 @@ public struct PolicyCore: Core, Sendable {
   private struct LocalPodState: Sendable {
     var text: Bytes?
     var addresses: [IPAddress] = []
-    /// An earlier life of the agent has given the pod these addresses.
+    /// The addresses that the previous agent process assigned to the pod.
     var inherited: [IPAddress] = []
-    /// It stays nil in a cluster without policies, where nobody needs the text read.
+    /// The parsed pod. It stays nil in a cluster without policies, to avoid the cost of parsing.
     var parsed: PolicyPod?
   }
 
-  /// Pods wait this long for the first list. It is longer than an election of the store.
+  /// How long pods wait for the first list. It is longer than a store leader election.
   private static let listTimeout = Duration.seconds(3)
 
-  /// `nameServers` are the addresses at which this node's name server answers.
+  /// `nameServers` are the addresses on which this node's DNS server listens.
   public init(nameServers: [IPAddress], entropy: UInt64) {
     follower = PolicyFollower(entropy: entropy)
     let pod = PolicyPod.nameServer(at: nameServers)
@@ -146,7 +149,7 @@ public struct PolicyCore: Core, Sendable {
     case .addressesChanged(let uid, let addresses):
       change(uid) { ($0.addresses, $0.inherited) = (addresses, addresses) }
     case .attached(let uid, let addresses):
-      // An earlier life's table holds for such a pod, which is only taken up again.
+      // The pod is only being adopted, so the table of the previous agent process still covers it.
       if !isLoaded, pods[uid]?.inherited == addresses {
         return effects.append(.admit(uid: uid, rejection: nil))
       }
@@ -174,7 +177,7 @@ public struct PolicyCore: Core, Sendable {
 
   private static func read(_ pod: LocalPodState) -> PolicyPod? {
     guard let text = pod.text, !pod.addresses.isEmpty else { return nil }
-    // The agent runs nothing of a text that is no JSON.
+    // The agent does not run a pod whose JSON is invalid.
     return try? PolicyPod(JSONValue(parsing: text), at: pod.addresses)
   }
 
@@ -184,7 +187,7 @@ public struct PolicyCore: Core, Sendable {
     for index in writers.indices { body(&writers[index].table) }
   }
 
-  // MARK: - Orders
+  // MARK: - Kernel writes
 
   private var commandDue: Instant? {
     isLoaded && inFlight == nil ? writers.compactMap(\.nextDue).min() : nil
@@ -214,7 +217,8 @@ public struct PolicyCore: Core, Sendable {
     waiting = uids + waiting
   }
 
-  /// While the kernel refuses a table, only pods that it would not isolate may start.
+  /// Admits or rejects the pods. While the kernel rejects a table, only pods that it would not
+  /// isolate may start.
   private func admit(_ uids: [String], _ effects: inout [Effect]) {
     for uid in uids {
       let isolating = writers.filter { pods[uid]?.parsed.map($0.table.isolates) ?? false }

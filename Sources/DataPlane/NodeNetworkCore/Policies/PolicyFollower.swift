@@ -5,7 +5,7 @@ import JSON
 import NetworkModel
 import Objects
 
-/// Follows the keys under `/network/policy/`. A later list arrives as the changes that it means.
+/// Watches the keys under `/network/policy/`. A relist is delivered as the equivalent changes.
 struct PolicyFollower: Sendable {
   private var feed: PrefixFeed
   private var known: Set<PolicyKey> = []
@@ -25,7 +25,7 @@ struct PolicyFollower: Sendable {
     feed.start { effects.append(.store($0)) }
   }
 
-  /// Takes an event of the store, or with nil the time alone. Returns the records that changed.
+  /// Handles a store event, or a timer tick if `event` is nil. Returns the records that changed.
   mutating func handle(
     _ event: StoreEvent?, now: Instant, _ effects: inout [PolicyCore.Effect]
   ) -> [PolicyRecord] {
@@ -37,12 +37,13 @@ struct PolicyFollower: Sendable {
       isListed = true
       return records + previous.subtracting(known).compactMap { record(at: $0.bytes, nil) }
     case .changed(let changes): return changes.compactMap { record(at: $0.key, $0.value?.value) }
-    // The agent's own session tells that the store is away.
+    // The agent's own session already reports that the store is unavailable.
     case .paused: return []
     }
   }
 
-  /// A value that is no JSON counts as removed, so that all nodes agree whenever they started.
+  /// A value that is not valid JSON is treated as deleted, so that all nodes agree regardless of
+  /// when they started.
   private mutating func record(at bytes: Bytes, _ value: Bytes?) -> PolicyRecord? {
     guard let key = PolicyKey(bytes) else { return nil }
     let json = value.flatMap { try? JSONValue(parsing: $0).object }

@@ -6,10 +6,10 @@ import NetworkModel
 ///
 ///     ingress or egress --a subject--> np/…/ingress --a peer--> np/…/ingress/0 --> accept
 ///
-/// The rules depend on the policy alone. Pods are only ever elements of sets.
+/// The rules depend only on the policy. Pods appear only as set elements.
 struct PolicyRules: Sendable {
   let policy: NetworkPolicy
-  /// This set holds the node's own pods for which the policy holds.
+  /// The set of this node's pods that the policy selects.
   let subjects: NFTSet
   private(set) var peers: [(set: NFTSet, group: PolicyPodSelector)] = []
   private(set) var namedPorts: [NFTSet] = []
@@ -19,7 +19,7 @@ struct PolicyRules: Sendable {
   private let stem: String
   private let family: IPFamily
 
-  /// The kernel takes names of 255 bytes, and a policy's own may have 253.
+  /// The kernel accepts names of up to 255 bytes, and a policy name alone may have 253.
   private static let nameBytesMax = 120
 
   /// The name of a policy in the kernel. A user can choose long names that give the same result.
@@ -41,18 +41,21 @@ struct PolicyRules: Sendable {
     }
   }
 
-  /// Returns the rule that leads a subject's packets here; nil if the policy allows them nothing.
+  /// Returns the rule that sends a selected pod's packets to this policy's chain, or nil if the
+  /// policy allows nothing in this direction.
   func entry(_ direction: NetworkPolicy.Direction) -> NFTRule? {
     guard policy.rules(direction)?.isEmpty == false else { return nil }
     return [.isMember([direction.subject], in: subjects), .jump("\(stem)/\(direction.rawValue)")]
   }
 
-  /// This set holds the address and the number of every pod's port of that name. Policies share it.
+  /// Returns the set of the address and port number of every pod port with this name. Policies
+  /// share it.
   static func namedPort(_ transport: IPProtocol, _ name: String) -> NFTSet {
     NFTSet("port/\(transport)/\(name)", key: [.destinationAddress, .destinationPort])
   }
 
-  /// Ports get a chain of their own, so that the rules grow with peers plus ports, not times ports.
+  /// Ports get a separate chain, so that the number of rules is peers plus ports, not peers times
+  /// ports.
   private mutating func add(
     _ rule: NetworkPolicy.Rule, named name: String, _ field: NFTField
   ) -> [NFTRule] {
@@ -97,9 +100,9 @@ struct PolicyRules: Sendable {
 }
 
 extension NetworkPolicy.Direction {
-  /// This field of a packet has the address of the pod that is isolated.
+  /// The packet field that holds the address of the isolated pod.
   var subject: NFTField { self == .ingress ? .destinationAddress : .sourceAddress }
 
-  /// This field has the address of the other end.
+  /// The packet field that holds the address of the peer.
   var peer: NFTField { self == .ingress ? .sourceAddress : .destinationAddress }
 }

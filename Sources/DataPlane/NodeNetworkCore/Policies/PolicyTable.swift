@@ -4,29 +4,29 @@ import NetworkModel
 
 /// The nftables table with which a node enforces network policies for its own pods, in one family.
 ///
-/// A policy is in force here only while it selects one of them. A changed pod is counted out of its
-/// sets as it was and into them as it is, so it costs one look at each peer that is in force.
+/// A policy is active only while it selects one of these pods. A changed pod is removed from its
+/// old sets and added to its new ones, so the cost is one check for each peer of an active policy.
 struct PolicyTable: Sendable {
   let family: IPFamily
-  /// They are keyed by namespace, and then by name.
+  /// The policies by namespace, and then by name.
   private var policies: [String: [String: PolicyRules]] = [:]
   private var namespaces: [String: [String: String]] = [:]
-  /// They are keyed by namespace. The node's own pods are here twice once the store knows them.
+  /// The pods by namespace. A local pod appears twice once the store also reports it.
   private var pods: [String: [Source: PolicyPod]] = [:]
-  /// These are in the order of their names. Their peers and named ports are counted in `contents`.
+  /// The active policies, sorted by name. Their peers and named ports are counted in `contents`.
   private var activePolicies: [PolicyRules] = []
   private var namedPorts: Set<NFTSet> = []
   private var activePoliciesMayChange = false
   private var contents = SetContents()
-  /// This is as of the last `takeChanges`.
+  /// The layout as of the last `takeChanges`.
   private(set) var layout: NFTLayout
 
-  /// Says who has told of a pod.
+  /// The origin of a pod's data.
   enum Source: Hashable, Sendable {
     case store(name: String)
     /// The pod runs on this node.
     case agent(uid: String)
-    /// The pod stands for this node's name server.
+    /// A synthetic pod that represents this node's DNS server.
     case settings
   }
 
@@ -37,10 +37,11 @@ struct PolicyTable: Sendable {
 
   var hasPolicies: Bool { !policies.isEmpty }
 
-  /// No policy selects a pod of this node, as of the last `takeChanges`: the kernel needs no table.
+  /// Whether no policy selects a local pod, as of the last `takeChanges`. The kernel then needs no
+  /// table.
   var isEmpty: Bool { activePolicies.isEmpty }
 
-  /// Returns the elements of the layout's sets by their names, as of the last `takeChanges`.
+  /// The elements of the layout's sets by set name, as of the last `takeChanges`.
   var elements: [String: [NFTElement]] { contents.all }
 
   func isolates(_ pod: PolicyPod) -> Bool {
@@ -83,11 +84,11 @@ struct PolicyTable: Sendable {
     return colliding.values.map { $0.variant + 1 }.max() ?? 0
   }
 
-  /// Takes a pod that came or changed or, where `pod` is nil, went.
+  /// Adds or updates a pod, or removes it if `pod` is nil.
   mutating func put(_ pod: PolicyPod?, in namespace: String, from source: Source) {
     let (old, pod) = (pods[namespace]?[source], pod?.narrowed(to: family))
     guard old != pod else { return }
-    // In before out, so that a set that keeps the pod never seems to be empty.
+    // Add before removing, so that a set that retains the pod is never temporarily empty.
     for case (let delta, let pod?) in [(1, pod), (-1, old)] {
       countAsPeer(delta, pod)
       guard case .agent = source else { continue }
@@ -97,7 +98,7 @@ struct PolicyTable: Sendable {
     if pods[namespace]?.isEmpty == true { pods[namespace] = nil }
   }
 
-  /// Returns the transaction that leads from the table of the last call to that of now.
+  /// Returns the nftables transaction for the changes since the last call.
   mutating func takeChanges() -> [NFTChange] {
     guard activePoliciesMayChange else { return contents.takeChanges(without: []) }
     activePoliciesMayChange = false
@@ -165,7 +166,7 @@ struct PolicyTable: Sendable {
 extension PolicyPod {
   fileprivate var elements: [NFTElement] { addresses.map { NFTElement(NFTTuple().appending($0)) } }
 
-  /// Returns the pod with its addresses of one family, or nil if it has none of these.
+  /// Returns the pod with only its addresses of one family, or nil if it has none.
   fileprivate func narrowed(to family: IPFamily) -> PolicyPod? {
     let matching = addresses.filter { $0.family == family }
     guard !matching.isEmpty else { return nil }

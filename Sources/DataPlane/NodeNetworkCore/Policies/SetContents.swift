@@ -1,19 +1,20 @@
 import Base
 import Netlink
 
-/// The elements of a table's sets, and which of them the kernel has still to be told of.
+/// The elements of a table's sets, and the changes that have not been written to the kernel yet.
 ///
-/// Several pods or policies may want one element, so each is counted.
+/// Elements are reference-counted, because several pods or policies may need the same element.
 struct SetContents: Sendable {
   private var counts: [String: [NFTElement: Int]] = [:]
-  /// These have come or gone since `takeChanges`, each with whether it was there then.
+  /// The elements added or removed since the last `takeChanges`, each with whether it existed at
+  /// that time.
   private var touched: [String: [(element: NFTElement, wasThere: Bool)]] = [:]
 
   func isEmpty(_ set: NFTSet) -> Bool { counts[set.name] == nil }
 
   func contains(_ element: NFTElement, in set: NFTSet) -> Bool { counts[set.name]?[element] != nil }
 
-  /// Counts elements in (1) or out (-1).
+  /// Increments (1) or decrements (-1) the reference counts of the elements.
   mutating func count(_ delta: Int, _ elements: [NFTElement], in set: NFTSet) {
     for element in elements { count(delta, element, in: set) }
   }
@@ -27,10 +28,10 @@ struct SetContents: Sendable {
     if old == 0 || new == 0 { touched[set.name, default: []].append((element, old > 0)) }
   }
 
-  /// Returns the elements by the names of their sets, in no particular order.
+  /// The elements by set name, in no particular order.
   var all: [String: [NFTElement]] { counts.mapValues { Array($0.keys) } }
 
-  /// Returns the changes of elements since the last call, but for the sets that are `removedSets`.
+  /// Returns the element changes since the last call, except for the sets in `removedSets`.
   mutating func takeChanges(without removedSets: Set<String>) -> [NFTChange] {
     defer { touched = [:] }
     return touched.keys.sorted().filter { !removedSets.contains($0) }.flatMap { set in

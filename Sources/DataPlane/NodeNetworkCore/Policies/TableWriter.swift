@@ -1,20 +1,21 @@
 import Base
 import Netlink
 
-/// Decides by which orders the kernel is kept in step with one `PolicyTable`.
+/// Chooses the commands that keep the kernel in sync with one `PolicyTable`.
 ///
 ///     withoutTable <--remove / synchronize--> current --a failure, or drift--> unknown
 ///           ^----------------remove-----------------^--------synchronize---------/
 struct TableWriter: Sendable {
   var table: PolicyTable
-  /// The kernel has refused the whole table for this reason.
+  /// The reason that the kernel rejected the complete table, if it did.
   private(set) var failure: String?
   private var kernel = KernelState.withoutTable
-  /// The last order has failed or found drift, so the next one writes the whole table.
+  /// Whether the last command failed or found drift, so that the next one writes the complete
+  /// table.
   private var isRetrying = false
 
   private enum KernelState {
-    /// The next order is due at `retry`, or with nil at once.
+    /// The next command is due at `retry`, or immediately if that is nil.
     case unknown(retry: Instant?)
     case withoutTable
     case current(checkDue: Instant)
@@ -27,7 +28,7 @@ struct TableWriter: Sendable {
     table = PolicyTable(family: family)
   }
 
-  /// At this time there is an order even if the table has not changed.
+  /// The time at which a command is due even if the table has not changed.
   var nextDue: Instant? {
     switch kernel {
     case .unknown(let retry): retry
@@ -36,10 +37,11 @@ struct TableWriter: Sendable {
     }
   }
 
-  /// The last order has neither succeeded nor failed for good, and another follows at once.
+  /// Whether the last command failed or found drift and is retried immediately, so that its outcome
+  /// is not final.
   var isRetryPending: Bool { if case .unknown(retry: nil) = kernel { true } else { false } }
 
-  /// Makes the next order one that assumes nothing about the kernel.
+  /// Makes the next command a full sync, which assumes nothing about the kernel's state.
   mutating func invalidateKernelState() { kernel = .unknown(retry: nil) }
 
   mutating func nextCommand(now: Instant) -> PolicyCore.Command? {
@@ -69,7 +71,8 @@ struct TableWriter: Sendable {
         effects.append(.log(LogMessage(isWarning: true, text: text, fields: [["reason", reason]])))
       }
       (failure, kernel) = (reason, .unknown(retry: now + Self.retryDelay))
-    // Most likely somebody has removed what a change builds on, which needs no pause.
+    // Another program has probably removed something that the change depends on, so retry
+    // immediately.
     case .failed, .mayHaveDrifted:
       isRetrying = true
       invalidateKernelState()

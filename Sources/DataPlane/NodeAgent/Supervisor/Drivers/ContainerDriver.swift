@@ -1,56 +1,57 @@
 import Linux
 import NodeAgentCore
 
-/// The part of one attempt that differs between the runtime classes. Every process that a driver
-/// makes is the supervisor's child. A completion runs once, maybe within the call, unless the call
-/// throws.
+/// The part of a container attempt that depends on the runtime class. Every process that a driver
+/// creates is a child of the supervisor. Unless a call throws, its completion is called once,
+/// possibly synchronously.
 protocol ContainerDriver: AnyObject {
   typealias Completion = (Result<LaunchedProcess, HostFailure>) -> Void
 
-  /// Makes the first process and holds it before its program.
+  /// Creates the main process, paused before it executes its program.
   func create(_ stdio: StandardIO, in pod: PodStateSnapshot, then: @escaping Completion)
     throws(HostFailure)
-  /// Starts the first process, unless an earlier pod supervisor already did. `hasExecuted` is true
-  /// if the process has called exec. `onFailure` reports an error that occurs after this call.
+  /// Lets the main process execute, unless an earlier pod supervisor already did. `hasExecuted` is
+  /// true if the process has called exec. `onFailure` reports an error that occurs after this call.
   func unpause(
     runtimeID: String, hasExecuted: Bool, onFailure: @escaping (HostFailure) -> Void
   ) throws(HostFailure)
   func send(_ signal: PodSupervision.StopSignal, to process: ProcessIdentity) throws(Errno)
-  /// Runs a command beside the first process, in a session of its own.
+  /// Runs an additional command in the container, in its own session.
   func run(_ command: [String], _ stdio: StandardIO, then: @escaping Completion) throws(HostFailure)
-  /// Whether the kernel has killed one of its processes for want of memory.
+  /// Whether the OOM killer has killed one of the container's processes.
   var wasOutOfMemory: Bool { get }
-  /// Tells how much its processes have used. It is nil where they have no control group.
+  /// The resource usage of the container's processes, or nil if they have no cgroup.
   var resourceUsage: AttemptUsage? { get }
-  /// Gives up a `create` or an `unpause` that is under way; nothing more is made or told of it.
+  /// Cancels a `create` or `unpause` in progress. Nothing more is created or reported for it.
   func cancel() throws(Errno)
 }
 
 /// The standard streams of a new process.
 enum StandardIO {
-  /// Input, output and errors, open during the call that takes them; nil stands for /dev/null.
+  /// Stdin, stdout and stderr, which stay open during the call that receives them. Nil means
+  /// /dev/null.
   case descriptors([SharedDescriptor?])
-  /// A new terminal of this size; 0 stands for a size that is not known yet.
+  /// A new terminal of this size. 0 means that the size is not known yet.
   case terminal(columns: UInt16, rows: UInt16)
 
   var isTerminal: Bool { if case .terminal = self { true } else { false } }
 }
 
-/// A process that a driver has made.
+/// A process that a driver has created.
 struct LaunchedProcess {
   let pid: Int32
-  /// The master of its terminal, where it has one.
+  /// The master side of its terminal, if it has one.
   var terminal: SharedDescriptor?
   var runtimeID = ""
 }
 
-/// The pod as a new container finds it.
+/// The state of the pod at the time when a container is created.
 struct PodStateSnapshot {
   let desiredState: DesiredPodState
   let observedState: ObservedPodState
 }
 
-/// A descriptor that can be put in arrays and closures; it is closed with its last reference.
+/// A reference-counted file descriptor that can be stored in arrays and closures.
 final class SharedDescriptor {
   let file: FileDescriptor
 
@@ -58,7 +59,7 @@ final class SharedDescriptor {
     self.file = file
   }
 
-  /// A pipe that a container's user may open anew, as `/dev/stdin` or `/dev/stdout`.
+  /// Creates a pipe that a container's user may reopen as `/dev/stdin` or `/dev/stdout`.
   static func pipe() throws(Errno) -> (reader: SharedDescriptor, writer: SharedDescriptor) {
     let pipe = try Pipe()
     try Files.setMode(pipe.reader.procPath, 0o666)

@@ -1,15 +1,16 @@
 import NodeAgentCore
 
-/// The variables that a process of a pod gets: a few of the node agent's, then the pod's own.
+/// The environment of a pod's host process: a few of the node agent's variables, then the pod's
+/// own.
 struct ContainerEnvironment {
   private(set) var variables: [EnvironmentVariable]
 
-  /// What a program needs to find its way on a host; nothing else of the agent's is handed on.
+  /// The only variables that are inherited from the agent.
   private static let inherited = ["HOME", "LANG", "LC_ALL", "PATH", "TZ", "USER"]
   private static let searchPathDefault =
     "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-  /// `assignments` as a process has them: `NAME=value` each.
+  /// Each assignment has the form `NAME=value`.
   init(_ assignments: [String]) {
     variables = assignments.compactMap(EnvironmentVariable.init(assignment:))
       .filter { Self.inherited.contains($0.name) }

@@ -2,16 +2,16 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// Kills everything that a container's first process left: its session, and its control group's
-/// members where it has one.
+/// Kills all remaining processes of a container: those in its main process's session, and the
+/// members of its cgroup if it has one.
 struct ContainerProcessKiller {
-  /// Nil where none was recorded.
+  /// The main process, or nil if none was recorded.
   let process: ProcessIdentity?
   let boot: String
   /// `cgroup.procs` files of the container.
   let groupFiles: [String]
 
-  /// Kills, and waits until all are dead; false where some still live after `timeout`.
+  /// Kills the processes and waits for them to exit. Returns false if some remain after `timeout`.
   func run(timeout: Duration) throws(Errno) -> Bool {
     let deadline = Machine.now() + timeout
     while true {
@@ -32,10 +32,10 @@ struct ContainerProcessKiller {
   }
 
   private func sessionLeader(among all: [ProcessStatus]) -> Int32? {
-    // After a reboot the pids of old belong to others.
+    // After a reboot, the recorded PID belongs to another process.
     guard let process, process.boot == boot else { return nil }
-    // A pid serves again only when no process has it as its session: so where the pid now belongs
-    // to a younger process, nothing of the session is left.
+    // A PID is reused only when no process has it as its session ID. So if a newer process has the
+    // PID, the session is empty.
     let isReused = all.contains { $0.pid == process.pid && $0.startTicks != process.startTicks }
     return isReused ? nil : process.pid
   }

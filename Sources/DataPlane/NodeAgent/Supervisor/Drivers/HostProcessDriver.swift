@@ -2,17 +2,16 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// Runs a container of the runtime class `process`: a command of the host, in a session and a
-/// control group of its own.
+/// Runs a container of the runtime class `process`: a host command in its own session and cgroup.
 final class HostProcessDriver: ContainerDriver {
   private let spec: ContainerSpec
   private let groupName: String
   private let cgroups: HostProcessCgroups
-  /// Nil unless the first process waits to be let go.
+  /// Set only while the main process is paused before exec.
   private var gate: GatedProcess?
   private let oomScore: Int
 
-  /// How long a killed process may take to die.
+  /// How long to wait for killed processes to exit.
   private static let killTimeout = Duration.seconds(10)
 
   init(_ spec: ContainerSpec, in pod: PodDirectory, oomScore: Int) throws(HostFailure) {
@@ -53,7 +52,7 @@ final class HostProcessDriver: ContainerDriver {
   }
 
   func send(_ signal: PodSupervision.StopSignal, to process: ProcessIdentity) throws(Errno) {
-    // The group is its own only as long as its leader has the pid.
+    // The process group ID is valid only while its leader still has the PID.
     guard try process.hasExecuted() else { return }
     try Process.signalGroup(process.pid, signal == .kill ? .kill : .terminate)
   }
@@ -64,7 +63,7 @@ final class HostProcessDriver: ContainerDriver {
     let launch = try trying(to: "start \(command[0])") { () throws(Errno) in
       try self.launch(command, stdio) { specification throws(Errno) in
         var specification = specification
-        // On a host without control groups no later supervisor would find it.
+        // On a host without cgroups, a later supervisor could not find the process.
         specification.deathSignal = .kill
         return try OOMScore.spawn(specification, score: oomScore).pid
       }
@@ -83,7 +82,7 @@ final class HostProcessDriver: ContainerDriver {
     specification.environment = environment.assignments
     specification.directory = spec.workingDirectory ?? "/"
     specification.newSession = true
-    // A process that an earlier release started has no group in `cpuacct`.
+    // A process that an earlier release started has no cgroup in `cpuacct`.
     specification.cgroupFiles = cgroups.existing(groupName).processFiles.filter(Files.exists)
     switch stdio {
     case .descriptors(let streams):

@@ -9,7 +9,7 @@ import NodeAgentCore
 final class RuncCall {
   private let program: String
   private let context: SupervisorContext
-  /// Holds the files by which runc is asked and answers.
+  /// The directory for runc's input and output files.
   private let path: String
   private let isTemporary: Bool
   private let directory: FileDescriptor
@@ -18,12 +18,12 @@ final class RuncCall {
 
   /// The kubelet's `runtimeRequestTimeout`.
   private static let timeoutSeconds = 120
-  /// runc would hand on what systemd meant for the agent, such as NOTIFY_SOCKET. It does one thing
-  /// after the other, so Go's further threads would only spin.
+  /// A filtered environment, because runc would pass on variables that systemd set for the agent,
+  /// such as NOTIFY_SOCKET. runc works sequentially, so more Go threads would only spin.
   static let environment = ContainerEnvironment(Machine.environment).assignments + ["GOMAXPROCS=1"]
 
-  /// An attempt has only one `create`, whose files lie in the `attempt`'s folder and go with it.
-  /// Any other call gets a folder of its own.
+  /// Pass `attempt` for its single `create` call, whose files are stored and removed with the
+  /// attempt's directory. Any other call gets a temporary directory.
   init(
     _ program: String, _ context: SupervisorContext, of attempt: AttemptDirectory? = nil
   ) throws(Errno) {
@@ -37,13 +37,14 @@ final class RuncCall {
 
   deinit {
     guard isTemporary else { return }
-    // The command's client is served at the end of this turn, and need not wait for the removal.
+    // Defer the removal, so that the command's client is served first, at the end of this loop
+    // iteration.
     _ = context.loop.schedule(after: .milliseconds(1)) { [context, path] in
       context.tryOrLog("remove \(path)") { try Files.removeTree(path) }
     }
   }
 
-  /// Writes the description of a process for `runc exec`, and answers its path.
+  /// Writes the process description for `runc exec`, and returns its path.
   func file(of process: JSONValue) throws(Errno) -> String {
     try Files.open(path + "/process.json", [.write, .create]).write(Bytes(process.text()))
     return path + "/process.json"
@@ -97,7 +98,7 @@ final class RuncCall {
     }
   }
 
-  /// Kills runc and waits for its end. The completion does not run.
+  /// Kills runc and waits for it to exit. The completion is not called.
   func cancel() throws(Errno) {
     guard let (runc, timer) = running.take() else { return }
     context.loop.cancel(timer)
@@ -110,7 +111,7 @@ final class RuncCall {
     do throws(Errno) {
       guard let pid = Int32(try Files.read(path + "/pid").text), pid > 1 else { throw .noProcess }
       var launch = LaunchedProcess(pid: pid, runtimeID: id)
-      // The terminal was sent before runc ended, and has waited in the socket since.
+      // runc sent the terminal before it exited, so it is already queued in the socket.
       if let console = console.take() {
         guard let peer = try console.acceptLocal() else { throw .wouldBlock }
         launch.terminal = SharedDescriptor(try peer.receiveDescriptor())
@@ -130,7 +131,7 @@ final class RuncCall {
         if entry["level"]?.string == "error" { return entry["msg"]?.string }
       }
     } catch {
-      // runc was killed before it could say anything.
+      // runc was killed before it wrote to its log.
     }
     return nil
   }

@@ -31,7 +31,7 @@ final class RuncDriver: ContainerDriver {
     cgroups = try ContainerCgroups(context.directory)
   }
 
-  // MARK: - The first process
+  // MARK: - Main process
 
   func create(
     _ stdio: StandardIO, in pod: PodStateSnapshot, then completion: @escaping Completion
@@ -43,7 +43,8 @@ final class RuncDriver: ContainerDriver {
       throw HostFailure(
         "unknown stop signal \"\(oci.stopSignal)\": use a signal name such as SIGTERM")
     }
-    // runc makes mount points under the mask that it inherits, and any user must get through them.
+    // runc creates mount points with the inherited umask, and every user must be able to traverse
+    // them.
     CreationMask.set(0o022)
     // Tools that read a pod's status expect 64 hexadecimal digits.
     id = (0..<4).map { _ in Hex.digits(Machine.randomWord()) }.joined()
@@ -112,7 +113,7 @@ final class RuncDriver: ContainerDriver {
 
   private var fifo: String { "\(directory.runcRoot)/\(id)/exec.fifo" }
 
-  /// Whether runc created the container and has not started it. The program's name is no evidence:
+  /// Whether runc created the container and has not started it. The program's name is not reliable:
   /// it may be a wrapper for runc, or crun installed as runc, whose FIFO works differently.
   private var isWaitingInRunc: Bool {
     Files.exists(fifo) && Files.exists("\(directory.runcRoot)/\(id)/state.json")
@@ -151,7 +152,7 @@ final class RuncDriver: ContainerDriver {
     try process.signal(signal == .kill ? .kill : stop, boot: context.boot)
   }
 
-  // MARK: - Commands beside it
+  // MARK: - Exec
 
   func run(
     _ command: [String], _ stdio: StandardIO, then completion: @escaping Completion
@@ -170,7 +171,7 @@ final class RuncDriver: ContainerDriver {
     }
   }
 
-  // MARK: - The end
+  // MARK: - Exit and cleanup
 
   var wasOutOfMemory: Bool { cgroups.wasOutOfMemory(container: spec.name) }
 
@@ -181,7 +182,7 @@ final class RuncDriver: ContainerDriver {
     try pending?.cancel()
   }
 
-  /// `runc delete` would not do: it forgets the control groups of a `create` that was killed.
+  /// `runc delete` is not enough, because it leaks the cgroups of a `create` that was killed.
   static func cleanUp(in directory: AttemptDirectory) throws(HostFailure) {
     try ContainerCgroups(directory.pod).remove(container: directory.container)
     try ContainerBundle(directory.pod, container: directory.container).remove()

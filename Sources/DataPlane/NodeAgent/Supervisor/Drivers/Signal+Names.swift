@@ -2,7 +2,7 @@ import Base
 import Linux
 
 extension Signal {
-  /// The names of the signals from 1 on, signal(7).
+  /// The signal names, starting at number 1; see signal(7).
   private static let names = """
     HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT STOP \
     TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS
@@ -11,8 +11,8 @@ extension Signal {
     "IOT": 6, "CLD": 17, "POLL": 29, "RTMIN": 34, "RTMAX": 64,
   ]
 
-  /// Reads a signal as images and pods write it: `SIGQUIT`, `quit`, `3` or `SIGRTMIN+3`. An empty
-  /// text stands for SIGTERM.
+  /// Parses a signal as specified in images and pods: `SIGQUIT`, `quit`, `3` or `SIGRTMIN+3`. An
+  /// empty string means SIGTERM.
   init?(stopSignal text: String) {
     let word = text.isEmpty ? "TERM" : text.uppercased()
     let name = word.dropFirst(word.hasPrefix("SIG") ? 3 : 0)

@@ -1,10 +1,9 @@
 public import Base
 
-/// Cuts what a process writes into lines of the CRI log format (Kubernetes' container runtime
-/// interface): `<RFC 3339 time> stdout F <text>`, where a line over the limit is written in parts
-/// marked `P`.
+/// Encodes a process's output as lines in the CRI log format: `<RFC 3339 time> stdout F <text>`. A
+/// line that exceeds the limit is split into parts with the tag `P`.
 public struct CRILogEncoder: Sendable {
-  /// As the kubelet's runtimes do it: 16 KiB a part.
+  /// The same limit as in the kubelet's container runtimes.
   public static let partBytesMax = 16 << 10
 
   private var pending: [UInt8] = []
@@ -19,7 +18,7 @@ public struct CRILogEncoder: Sendable {
     self.stream = stream
   }
 
-  /// Takes what was read and writes every whole line, and every full part, into `output`.
+  /// Appends bytes, and writes every complete line and every full part to `output`.
   public mutating func append(_ bytes: Bytes, time: WallTime, into output: inout ByteBuffer) {
     var start = 0
     for offset in 0..<bytes.count {
@@ -36,8 +35,8 @@ public struct CRILogEncoder: Sendable {
     pending.append(contentsOf: bytes[start..<bytes.count].array)
   }
 
-  /// Writes what stands without an end of line; to be called when the stream has ended. It is
-  /// marked as a part, so that a reader adds no end of line that the process did not write.
+  /// Writes the remaining partial line at the end of the stream. It gets the tag `P`, so that a
+  /// reader does not add a newline that the process did not write.
   public mutating func finish(time: WallTime, into output: inout ByteBuffer) {
     if !pending.isEmpty { flush(tag: "P", time: time, into: &output) }
   }

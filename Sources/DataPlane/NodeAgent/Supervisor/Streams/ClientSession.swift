@@ -3,29 +3,29 @@ import EventLoop
 import Linux
 import NodeAgentCore
 
-/// The process at the other end of a session: a container's first one, or a command beside it.
+/// The process that a session is connected to: a container's main process, or an exec command.
 protocol StreamTarget: AnyObject {
   var input: ContainerInput? { get }
-  /// False for a terminal that is only to be watched and resized.
+  /// False for a terminal that can only be viewed and resized.
   var acceptsInput: Bool { get }
   func inputEnded(of session: ClientSession)
   func congestionChanged(of session: ClientSession)
-  /// The last call for a session, however it ends.
+  /// The last call for a session, regardless of how it ends.
   func sessionEnded(_ session: ClientSession)
 }
 
 /// One client of a pod's `streams` socket; see `SupervisorFrame`.
 ///
-///     opening --open--> waiting --targetIsReady--> flowing --finish--> finished --client--> closed
+///     opening --open--> waiting --targetIsReady--> streaming --finish--> finished --> closed
 final class ClientSession: TCPConnectionDelegate {
   private(set) var request: StreamRequest?
-  /// Set by whoever serves the request.
+  /// Set by the code that serves the request.
   var target: (any StreamTarget)?
   private let port: SupervisorStreamListener
   private var connection: TCPConnection?
   private var reader = SupervisorFrameReader()
   private var stage = Stage.opening
-  /// The frames that came with the request; no more are read until the target is ready.
+  /// The frames that arrived with the request. No more are read until the target is ready.
   private var pendingFrames: [SupervisorFrame] = []
 
   private enum Stage { case opening, waiting, streaming, finished }
@@ -40,7 +40,7 @@ final class ClientSession: TCPConnectionDelegate {
   var isCongested: Bool { connection?.isCongested ?? false }
   var unsentCount: Int { connection?.unsentCount ?? 0 }
 
-  /// The terminal's size, if the client told it together with its request.
+  /// The terminal size, if the client sent it together with its request.
   var initialSize: (columns: UInt16, rows: UInt16)? {
     for case .resize(let columns, let rows) in pendingFrames { return (columns, rows) }
     return nil
@@ -67,7 +67,8 @@ final class ClientSession: TCPConnectionDelegate {
     }
   }
 
-  /// Sends the last frame. From then on the client's frames are dropped until it closes.
+  /// Sends the last frame. After that, the client's frames are dropped until it closes the
+  /// connection.
   func finish(_ last: SupervisorFrame) {
     guard stage != .finished else { return }
     connection?.write(last.encoded)
@@ -117,7 +118,7 @@ final class ClientSession: TCPConnectionDelegate {
     }
   }
 
-  /// The target, if both sides have an input.
+  /// The target, if the client sends input and the target accepts it.
   private var inputTarget: (any StreamTarget)? {
     request?.hasInput == true && target?.acceptsInput == true ? target : nil
   }

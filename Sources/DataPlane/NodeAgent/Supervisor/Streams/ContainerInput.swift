@@ -2,11 +2,11 @@ import Base
 import EventLoop
 import Linux
 
-/// The writing end of a process's input: a pipe, or the master of its terminal. Writers stop while
-/// it `isFull`, which bounds what waits here.
+/// The writing end of a process's stdin: a pipe, or the master of its terminal. Writers must stop
+/// while `isFull` is true, which bounds the buffer.
 final class ContainerInput: EventSource {
   let isTerminal: Bool
-  /// Runs when the process has taken all that waited, or will never take it.
+  /// Called when the process has read all buffered input, or will never read it.
   var onWritable: () -> Void = {}
   private(set) var isFull = false
   private let loop: EventLoop
@@ -28,7 +28,7 @@ final class ContainerInput: EventSource {
     flush()
   }
 
-  /// Lets the process read an end behind what waits. A terminal has no such end.
+  /// Sends EOF after the buffered input. It has no effect on a terminal.
   func end() {
     isEnding = !isTerminal
     flush()
@@ -39,7 +39,7 @@ final class ContainerInput: EventSource {
     try Pseudoterminal.resize(writer.file, columns: columns, rows: rows)
   }
 
-  /// Drops what waits.
+  /// Discards the buffered input and closes the stream.
   func close() {
     pending = Bytes()
     isEnding = true
@@ -47,7 +47,7 @@ final class ContainerInput: EventSource {
   }
 
   func ready(_ readiness: Epoll.Readiness) {
-    // A terminal that nobody has open stays full, and would be reported for ever.
+    // A terminal that no process has open stays full, and would be reported as ready forever.
     if readiness.contains(.hungUp) { pending = Bytes() }
     flush()
   }
@@ -72,7 +72,7 @@ final class ContainerInput: EventSource {
     if isEnding { self.writer = nil }
   }
 
-  /// False where some of it has to wait.
+  /// Returns false if some input remains buffered.
   private func writePending(to writer: SharedDescriptor) throws(Errno) -> Bool {
     do throws(Errno) {
       while !pending.isEmpty { pending = pending.dropFirst(try writer.file.writeSome(pending)) }

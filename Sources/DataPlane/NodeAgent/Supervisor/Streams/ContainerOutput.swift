@@ -2,7 +2,7 @@ import Base
 import EventLoop
 import Linux
 
-/// The reading end of one of a process's streams.
+/// The reading end of a process's stdout or stderr.
 final class ContainerOutput: EventSource {
   private let loop: EventLoop
   private let reader: FileDescriptor
@@ -14,7 +14,7 @@ final class ContainerOutput: EventSource {
   private enum State { case reading, paused, closed }
 
   private static let readBytes = 16 << 10
-  /// No pipe holds more, so anything beyond comes from a writer that outlives the process.
+  /// No pipe holds more, so any further data comes from a writer that outlives the process.
   private static let drainBytesMax = 1 << 20
   /// Discarding is rate-limited, because its CPU time is not charged to the pod.
   private static let discardBurst = (bytes: 256 << 10, pause: Duration.milliseconds(20))
@@ -30,7 +30,7 @@ final class ContainerOutput: EventSource {
     try resume()
   }
 
-  /// Reads no more until `resume`: the pipe fills, and then its writer waits.
+  /// Stops reading until `resume`. The pipe then fills, which blocks its writer.
   func pause() {
     guard state == .reading else { return }
     loop.deregister(reader.rawValue)
@@ -88,14 +88,14 @@ final class ContainerOutput: EventSource {
     handler?(Bytes(), true)
   }
 
-  /// Bytes that were read; 0 where none wait or the stream has ended.
+  /// Returns the number of bytes read, or 0 if none are available or the stream has ended.
   private func readOnce() -> Int {
     do throws(Errno) {
       let bytes = try reader.read(Self.readBytes)
       if bytes.isEmpty { close() } else { handler?(bytes, false) }
       return bytes.count
     } catch {
-      // A terminal tells its end by an error.
+      // A terminal signals EOF with an error.
       if error != .wouldBlock { close() }
       return 0
     }

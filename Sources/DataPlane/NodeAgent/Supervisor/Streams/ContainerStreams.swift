@@ -3,12 +3,13 @@ import EventLoop
 import Linux
 import NodeAgentCore
 
-/// The standard streams of a container's first process: its output flows into its log and to the
-/// clients that are attached, and their input flows to it.
+/// The standard streams of a container's main process. Its output goes to its log and to attached
+/// clients, and their input goes to the process.
 ///
-/// They outlive a supervisor. Output goes through named fifos that the container holds open for
-/// reading too, so that a write waits for the next supervisor instead of failing. The other end of
-/// an input or a terminal is held by a keeper, from which the next supervisor copies it.
+/// The streams outlive a supervisor. Output goes through named FIFOs that the container also has
+/// open for reading, so a write blocks until the next supervisor instead of failing. A
+/// `PauseProcess` holds the other end of stdin or the terminal, and the next supervisor copies it
+/// from there.
 final class ContainerStreams: StreamTarget {
   private(set) var input: ContainerInput?
   private let console: ContainerConsole
@@ -21,7 +22,7 @@ final class ContainerStreams: StreamTarget {
   private var outputs: [ContainerOutput] = []
   private var sessions: [ClientSession] = []
 
-  /// A client that is so far behind is sent away, because the log must not wait for it.
+  /// A client that lags by more than this is disconnected, because the log must not wait for it.
   private static let lagMebibytesMax = 8
 
   init(_ spec: ContainerSpec, attempt: Int, _ context: SupervisorContext) throws(Errno) {
@@ -35,7 +36,7 @@ final class ContainerStreams: StreamTarget {
 
   // MARK: - The container's side
 
-  /// Makes the ends that a new process gets.
+  /// Creates the standard streams for a new process.
   func makeStandardIO() throws(Errno) -> StandardIO {
     if console.isTerminal { return .terminal(columns: 0, rows: 0) }
     var ends: [SharedDescriptor?] = [nil]
@@ -46,14 +47,15 @@ final class ContainerStreams: StreamTarget {
     }
     for stream in CRILogEncoder.Stream.allCases {
       try Files.makeNode(directory.fifo(stream), .fifo)
-      // Any user of the container may open /dev/stdout; the folder keeps the host's users out.
+      // Any user in the container may open /dev/stdout. The directory's mode keeps the host's users
+      // out.
       try Files.setMode(directory.fifo(stream), 0o666)
       ends.append(SharedDescriptor(try Files.open(directory.fifo(stream), [.read, .write])))
     }
     return .descriptors(ends)
   }
 
-  /// Begins to read. Until the process is made, its streams carry only runc's own complaints.
+  /// Starts reading. Until the process is created, its streams contain only runc's own errors.
   func connect(to launch: LaunchedProcess) throws(Errno) {
     if let terminal = launch.terminal { try holdOpen(terminal) } else { try readFifos() }
   }
@@ -103,7 +105,7 @@ final class ContainerStreams: StreamTarget {
       try log.write(bytes, from: stream, isEnd: isEnd)
       isLogFailing = false
     } catch {
-      // A full disk loses lines, never the process.
+      // A full disk loses log lines, but must never stop the process.
       if !isLogFailing {
         context.logger.error("failed to write the container log", ["error": error])
       }
@@ -117,7 +119,7 @@ final class ContainerStreams: StreamTarget {
     }
   }
 
-  /// Takes the rest of the output, and tells the clients how the container ended.
+  /// Reads the remaining output, and sends the exit code to the clients.
   func close(code: Int32) {
     for output in outputs { output.drain() }
     outputs = []
@@ -135,8 +137,8 @@ final class ContainerStreams: StreamTarget {
 
   var acceptsInput: Bool { console.hasInput }
 
-  /// As with containerd, a client whose input has ended is detached, unless that end is the
-  /// container's too.
+  /// As in containerd, a client that closes its input is detached, unless that also closes the
+  /// container's stdin.
   func inputEnded(of session: ClientSession) {
     if closesInputOnce { endInput() } else { session.finish(.exited(code: 0)) }
   }

@@ -4,14 +4,14 @@ import NodeAgentCore
 import Objects
 
 /// A command that one client runs in a container. Its output is read only as fast as the client
-/// takes it, and it keeps running when the client disconnects.
+/// reads it, and it keeps running when the client disconnects.
 final class ExecProcess: StreamTarget {
   private(set) var input: ContainerInput?
   let acceptsInput = true
   private let context: SupervisorContext
-  /// Nil once the client has left.
+  /// Nil after the client has disconnected.
   private var session: ClientSession?
-  /// Nil before the process is made and after its end.
+  /// Nil before the process is created and after it exits.
   private var pid: Int32?
   private var outputs: [ContainerOutput] = []
 
@@ -22,7 +22,8 @@ final class ExecProcess: StreamTarget {
 
   func start(_ request: StreamRequest, by driver: any ContainerDriver) throws(HostFailure) {
     let size = session?.initialSize ?? (0, 0)
-    // Index 0 is the input, as in a process; the pipe's other end is the supervisor's.
+    // The indexes are the standard descriptor numbers. The supervisor keeps the other end of each
+    // pipe.
     let requested =
       request.isTerminal ? [] : [request.hasInput, request.hasOutput, request.hasErrors]
     let pipes = try trying(to: "create the command's standard streams") { () throws(Errno) in
@@ -60,7 +61,7 @@ final class ExecProcess: StreamTarget {
     self.pid = pid
     context.children.watch(pid) { [self] exit in
       self.pid = nil
-      // Processes that it left in the background may hold its streams for ever.
+      // Its background processes may keep its streams open forever.
       for output in outputs { output.detach() }
       session?.finish(.exited(code: exit.shellCode))
     }
@@ -92,8 +93,8 @@ final class ExecProcess: StreamTarget {
     hangUp()
   }
 
-  /// Closing a terminal sends SIGHUP, which lets a shell end its jobs and spares those of `nohup`.
-  /// Without a terminal the command gets the remaining input, and its output is discarded.
+  /// Closing a terminal sends SIGHUP, which lets a shell end its jobs except those under `nohup`.
+  /// Without a terminal, the command gets the remaining input, and its output is discarded.
   private func hangUp() {
     if input?.isTerminal == true {
       input?.close()

@@ -5,8 +5,8 @@ import NodeAgentCore
 
 /// The supervisor's end of the pod's `streams` socket.
 ///
-/// The socket is its doorbell as well: whoever writes orders connects and hangs up. So a pod needs
-/// neither a timer nor an inotify instance, of which Linux allows a user 128.
+/// The socket also delivers notifications: a writer of the desired state connects and disconnects.
+/// So a pod needs neither a timer nor an inotify instance, which Linux limits to 128 per user.
 final class SupervisorStreamListener: EventSource {
   let context: SupervisorContext
   private(set) var sessionCount = 0
@@ -14,12 +14,12 @@ final class SupervisorStreamListener: EventSource {
   private let onNotify: () -> Void
   private let attempt: (String) -> ContainerAttempt?
 
-  /// A session takes up to five descriptors, and a process usually may have 1024.
+  /// A session uses up to five descriptors, and the usual limit for a process is 1024.
   private static let sessionsMax = 128
-  /// How long nothing is accepted after descriptors or memory ran out.
+  /// How long to stop accepting after running out of descriptors or memory.
   private static let acceptBackoff = Duration.milliseconds(100)
 
-  /// `attempt` finds a running container by its name. The loop holds the port from now on.
+  /// `attempt` finds a running container by name. The loop retains this object.
   init(
     _ context: SupervisorContext, onNotify: @escaping () -> Void,
     attempt: @escaping (String) -> ContainerAttempt?
@@ -38,7 +38,7 @@ final class SupervisorStreamListener: EventSource {
       _ = try ClientSession(accepted, port: self)
       sessionCount += 1
     } catch {
-      // Without a pause the loop would spin on what it cannot take.
+      // Without a pause, the loop would spin on a connection that it cannot accept.
       context.loop.update(socket.rawValue, [])
       _ = context.loop.schedule(after: Self.acceptBackoff) { [self] in
         context.loop.update(socket.rawValue, .readable)

@@ -3,7 +3,7 @@ import Linux
 import NodeAgentCore
 
 /// A copy of a mounted `VolumeImage`. It copies the used blocks, and then the blocks that were
-/// written meanwhile, until no write is left. The result equals the image at one point in time.
+/// written meanwhile, until no writes remain. The result equals the image at one point in time.
 final class ImageCopy: VolumeCopy {
   private let original: VolumeImage
   private let copy: VolumeImage

@@ -20,8 +20,8 @@ extension NodeDirectory {
     }
   }
 
-  /// Passes on the archive of a `VolumeSnapshot`, and returns its volumes. No node agent may be
-  /// running.
+  /// Writes the archive of a `VolumeSnapshot`, and returns the names of its volumes. No node agent
+  /// may be running.
   public func archiveVolume(_ name: String, write: (Bytes) throws -> Void) throws -> [String] {
     let snapshot = VolumeSnapshot(node: self)
     // The next node agent cleans up if this fails.

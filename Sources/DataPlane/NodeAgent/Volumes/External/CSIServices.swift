@@ -2,7 +2,7 @@ import EventLoop
 import NodeAgentCore
 import Objects
 
-/// Blocking access, from worker threads, to what CSI calls need from the agent's loop.
+/// Gives worker threads blocking access to the CSI drivers and API data on the agent's loop.
 struct CSIServices: Sendable {
   let client: PluginClient
   let registry: LoopBound<PluginRegistry>

@@ -7,15 +7,15 @@ import Objects
 /// Mounts and unmounts NFS and CSI volumes. Every call blocks, and can be interrupted and repeated.
 ///
 ///     NodeStageVolume --> NodePublishVolume --> NodeUnpublishVolume --> NodeUnstageVolume
-///     for the first pod   for each pod          at the pod's teardown   for the order `release`
+///     for the first pod   for each pod          at the pod's teardown   on a `release` request
 ///
 /// The mount points are in the kubelet's directory. A pod's directory has only links to them, so
-/// removing it cannot reach a volume's files.
+/// removing it cannot delete a volume's files.
 final class ExternalVolumes: Sendable {
   private let node: NodeDirectory
   private let kubelet: KubeletDirectory
   private let services: CSIServices
-  /// By the name of the order. CSI allows one call at a time for a volume, so each has a lock.
+  /// The states by attachment name. CSI allows one call at a time for a volume, so each has a lock.
   private let states = Guarded([String: Guarded<State>]())
 
   /// The in-memory state of a CSI volume.
@@ -58,7 +58,8 @@ final class ExternalVolumes: Sendable {
       try NFSMount(path: target.path)
         .mount(export, options: request.options, isReadOnly: request.isReadOnly)
     case .csi(let volume):
-      // Without a record, a pod whose driver is missing can be deleted.
+      // Look up the driver before writing the record, so that a pod whose driver is missing can be
+      // deleted.
       let driver = try services.driver(of: volume.id)
       try withState(of: volume.attachment) { state throws(HostFailure) in
         if !state.isStaged { try stage(volume, request, by: driver) }
@@ -152,7 +153,7 @@ final class ExternalVolumes: Sendable {
     try kubelet.removeMountPoint(record.path)
   }
 
-  // MARK: - Orders
+  // MARK: - Volume operations
 
   func execute(_ operation: DesiredVolumeState, forVolume name: String) -> VolumeOutcome {
     do throws(HostFailure) {

@@ -9,7 +9,7 @@ struct MountRecords: Sendable {
   /// The mounts of a pod, by the name of a volume.
   init(of pod: PodDirectory) { directory = pod.path + "/mounts" }
 
-  /// The staged CSI volumes of a node, by the name of the order.
+  /// The staged CSI volumes of a node, by attachment name.
   init(of node: NodeDirectory) { directory = node.path + "/staged" }
 
   var exists: Bool { Files.exists(directory) }

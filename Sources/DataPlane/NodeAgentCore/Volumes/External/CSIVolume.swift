@@ -5,9 +5,9 @@ public import Objects
 /// A pod's volume that a CSI driver mounts: a PersistentVolume, or an inline volume.
 public struct CSIVolume: Hashable, Sendable {
   public let id: CSIVolumeID
-  /// The name of the node's order for the volume; nil for an inline volume.
+  /// The name of the volume's attachment to the node; nil for an inline volume.
   public let attachment: String?
-  /// The content of that order; nil until the volume is attached.
+  /// The parameters of that attachment; nil until the volume is attached.
   var use: DesiredVolumeState.MountParameters?
   let fileSystem: String
   let attributes: [String: String]
@@ -17,7 +17,7 @@ public struct CSIVolume: Hashable, Sendable {
   public private(set) var tokens: [PodTokenRequest] = []
   private(set) var sendsTokensAsSecrets = false
   private var podInfo: [String: String] = [:]
-  /// Whether the driver wants NodePublishVolume to be repeated, for example to rotate secrets.
+  /// Whether the driver requires NodePublishVolume to be repeated, for example to rotate secrets.
   private(set) var republishes = false
   private var groupPolicy: String?
 

@@ -9,7 +9,7 @@ public struct MountRecord: Equatable, Sendable {
   public let path: String
   /// Nil for NFS.
   public let volume: CSIVolumeID?
-  /// The name of the node's order for the volume; nil for NFS and for an inline volume.
+  /// The name of the volume's attachment to the node; nil for NFS and for an inline volume.
   public let attachment: String?
 
   private static let format = "keelson.mount/1"

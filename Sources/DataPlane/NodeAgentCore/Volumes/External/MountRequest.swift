@@ -20,7 +20,7 @@ public struct MountRequest: Hashable, Sendable {
   public let groupChange: HostPath.GroupChange
 
   public enum Source: Hashable, Sendable {
-    /// An export as mount(8) takes it: `server:/path`.
+    /// An export in the syntax of mount(8): `server:/path`.
     case nfs(String)
     indirect case csi(CSIVolume)
   }
@@ -70,8 +70,8 @@ public struct MountRequest: Hashable, Sendable {
     }
   }
 
-  /// Returns the request with the parameters of the node's order; nil while there is no order that
-  /// allows the mount.
+  /// Returns the request with the parameters of its attachment, or nil while the volume is not
+  /// attached.
   func resolved(by attachments: [String: DesiredVolumeState.MountParameters]) -> MountRequest? {
     guard var volume = csi, let attachment = volume.attachment else { return self }
     guard let use = attachments[attachment] else { return nil }

@@ -3,8 +3,8 @@ import Linux
 import Netlink
 import NodeNetworkCore
 
-/// Carries Services by IPVS. It only picks endpoints, so nftables still refuses connections and
-/// translates their sources.
+/// Implements Services with IPVS. IPVS only selects endpoints, so nftables is still used to reject
+/// connections and for source NAT.
 final class IPVSBackend: ProxyBackend {
   private let network: NodeNetwork
   private let scheduler: IPVSScheduler
@@ -13,7 +13,7 @@ final class IPVSBackend: ProxyBackend {
   private var ipvs: IPVSSocket
   private var routing: NetlinkSocket
 
-  /// Tells whether the kernel has IPVS with connection tracking, or can load it.
+  /// Whether the kernel has IPVS with connection tracking, or can load it.
   static var isAvailable: Bool {
     do {
       _ = try IPVSSocket()
@@ -37,13 +37,14 @@ final class IPVSBackend: ProxyBackend {
     routing = try withProxyFailure(to: "open a netlink socket") { try NetlinkSocket(.route) }
   }
 
-  /// Removes all that this back end makes. The settings stay, since others may rely on them.
+  /// Removes everything that this backend creates, except the sysctls, which other programs may
+  /// need.
   static func remove(_ family: IPFamily) throws(ProxyFailure) {
     try withProxyFailure(to: "remove the Services from IPVS") {
       var routing = try NetlinkSocket(.route)
       let ports = try ExternalPorts(removingFrom: routing.rules(family), routing.routes(family))
       try routing.perform(ports.deletions)
-      // Asking by netlink would load a module that nobody has used.
+      // A netlink query would load the IPVS module if it is not loaded.
       guard Files.exists(IPVSListing.path) else { return }
       var ipvs = try IPVSSocket()
       let services = try ipvs.services(family)
@@ -84,10 +85,10 @@ final class IPVSBackend: ProxyBackend {
 
   var nextDue: Instant? { plan.nextDue }
 
-  /// IPVS neither counts its changes nor announces them, so only reading it back can tell.
+  /// Always returns true, because IPVS has neither a change counter nor change notifications.
   func mayHaveDrifted() -> Bool { true }
 
-  /// Returns the number of settings that it has changed.
+  /// Corrects the IPVS sysctls, and returns the number of changed settings.
   private func syncSettings() throws(ProxyFailure) -> Int {
     try withProxyFailure(to: "change the settings under net.ipv4.vs") {
       let all = IPVSSetting.all(forKernel: try Files.read("/proc/sys/kernel/osrelease").text)

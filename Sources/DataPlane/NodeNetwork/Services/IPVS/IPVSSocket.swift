@@ -7,10 +7,10 @@ struct IPVSSocket: ~Copyable {
   private let family: IPVSFamily
   private var socket: NetlinkSocket
 
-  /// So few commands share a datagram that the socket has room for an error about each.
+  /// The batch size. It is small enough for the socket buffer to hold an error for every command.
   private static let batchCommandsMax = 128
 
-  /// Makes the kernel load IPVS, and fails with `Errno.notFound` where it has none.
+  /// Loads the IPVS module. Throws `Errno.notFound` if the kernel does not have IPVS.
   init() throws(Errno) {
     var socket = try NetlinkSocket(.generic)
     family = try socket.reply(to: IPVSFamily.find, IPVSFamily.init)
@@ -37,7 +37,7 @@ struct IPVSSocket: ~Copyable {
     return found
   }
 
-  /// Throws the first error, but tries all commands: one bad entry must not hold up the others.
+  /// Runs all commands and throws the first error, so that a bad entry does not block the others.
   mutating func perform(_ commands: [IPVSCommand]) throws(Errno) {
     var failure: Errno?
     for start in stride(from: 0, to: commands.count, by: Self.batchCommandsMax) {

@@ -1,7 +1,7 @@
 import Base
 import NodeNetworkCore
 
-/// Carries the traffic to Services by nftables alone.
+/// Implements Services with nftables only.
 final class NFTablesBackend: ProxyBackend {
   private let firewall: ServiceFirewall
 
@@ -23,7 +23,8 @@ final class NFTablesBackend: ProxyBackend {
     try firewall.apply(changes)
   }
 
-  /// Nothing needs draining: conntrack keeps an open connection with its endpoint.
+  /// Always nil. No draining is needed, because conntrack keeps open connections on their
+  /// endpoints.
   var nextDue: Instant? { nil }
 
   func mayHaveDrifted() throws(ProxyFailure) -> Bool { try firewall.mayHaveDrifted() }

@@ -2,7 +2,7 @@ import Base
 import Linux
 import NodeNetworkCore
 
-/// Carries an `NFTablesPlan` out. Its calls mean what those of a `ProxyBackend` mean.
+/// Applies an `NFTablesPlan`. Its methods have the same semantics as those of `ProxyBackend`.
 final class ServiceFirewall {
   private var plan: NFTablesPlan
   private var writer: NFTableWriter

@@ -1,9 +1,9 @@
 import Linux
 
-/// The right to change the rules of this network namespace. Two proxies would each take the other's
-/// work for drift.
+/// An exclusive lock on the rules of this network namespace. Two proxies would each treat the
+/// other's changes as drift.
 ///
-/// The namespace's own file is locked, so the lock needs no folder and ends with its holder.
+/// It locks the namespace file, so it needs no directory and is released when its holder exits.
 struct NamespaceLock: ~Copyable {
   private let file: FileDescriptor
 

@@ -3,23 +3,24 @@ import Linux
 import Netlink
 public import NodeNetworkCore
 
-/// Carries out `KernelUpdate`s in this network namespace: for each family its routes, one back end
-/// and tracked flows.
+/// Applies each `KernelUpdate` in this network namespace: for each IP family, the routes, one
+/// backend and the conntrack entries.
 ///
 /// Rules are written before routes and removed after them. IPVS needs a route that makes the
-/// service range local, which alone would open the host's ports at every service address.
+/// Service CIDR local, and without the rules that route would expose the host's ports on every
+/// cluster IP.
 public final class ProxyKernel {
   let mode: ProxyMode
   private let lock: NamespaceLock
-  /// IPv4 comes first, since it makes the tunnel that both use.
+  /// One stack for each IP family. IPv4 is first, because it creates the tunnel that both use.
   private var stacks: [Stack]
   private let settings: ProxySettings
-  /// It stays open, because closing such a socket waits for nftables to free what was deleted.
+  /// The socket stays open, because closing it blocks until nftables has freed deleted objects.
   private var conntrack: NetlinkSocket
   private let wireGuard: WireGuardSocket?
   private var mayHaveStaleRules = true
 
-  /// The part of the kernel that carries one family.
+  /// The routes and the backend of one IP family.
   private struct Stack {
     let network: NodeNetwork
     var family: IPFamily { network.family }
@@ -35,7 +36,8 @@ public final class ProxyKernel {
       }
     }
 
-    /// Writes this family's share, and returns the number of differences that reading has shown.
+    /// Writes the Services of this family, and returns the number of differences found in the
+    /// kernel.
     func write(_ services: KernelUpdate.Services, now: Instant) throws(ProxyFailure) -> Int {
       switch services {
       case .apply(let changes):
@@ -92,7 +94,8 @@ public final class ProxyKernel {
     }
   }
 
-  /// Removes all that proxies of either mode have left in this namespace. None may be running.
+  /// Removes all state that proxies of either mode have left in this namespace. No proxy may be
+  /// running.
   public static func remove() throws(ProxyFailure) {
     let lock = try NamespaceLock()
     for family in IPStack.families { try remove(family, except: nil) }
@@ -124,13 +127,13 @@ public final class ProxyKernel {
         for stack in stacks { try delete(staleFlows, of: stack.family) }
       }
     } catch {
-      // A kernel without nf_conntrack_netlink still carries all other traffic.
+      // A kernel without nf_conntrack_netlink still forwards all other traffic.
       outcome.problems.append("cannot delete stale UDP conntrack entries: \(error)")
     }
     return outcome
   }
 
-  /// Removes what an earlier proxy has made in another mode, or for another family.
+  /// Removes the rules that an earlier proxy created in another mode or for another IP family.
   private func removeStaleRules() throws(ProxyFailure) {
     guard mayHaveStaleRules else { return }
     for family in IPStack.families {

@@ -1,6 +1,6 @@
 import EventLoop
 
-/// The figures that a proxy gives Prometheus, under kube-proxy's names where it has them.
+/// The proxy's Prometheus metrics. They use kube-proxy's names where an equivalent exists.
 struct ProxyMetrics {
   let registry = MetricsRegistry()
   let writeSeconds: Histogram

@@ -9,10 +9,10 @@ import StoreClient
 ///
 ///     NetworkFeed ----\                 /--> ProxyKernel
 ///     HostAddresses ---+--> ProxyCore --+
-///     StoreCaller ----/                 \--> StoreCaller (the report)
+///     StoreCaller ----/                 \--> StoreCaller (status report)
 ///
-/// A change reaches the kernel within the turn of the loop that brings it. Every verb is for the
-/// loop's thread.
+/// A change is written to the kernel in the loop iteration in which it arrives. All methods must be
+/// called on the loop's thread.
 public final class ProxyProcess {
   private let loop: EventLoop
   private let logger: Logger
@@ -31,7 +31,7 @@ public final class ProxyProcess {
   /// When the kernel last accepted the rules.
   private(set) var lastWriteTime = WallTime(milliseconds: 0)
 
-  /// Begins to work as soon as the loop runs.
+  /// Creates a proxy that starts working when the loop runs.
   public init(
     _ settings: ProxySettings, origin: NetworkFeed.Origin, loop: EventLoop, logger: Logger
   ) throws {
@@ -102,7 +102,7 @@ public final class ProxyProcess {
     return metrics.registry.render()
   }
 
-  /// Withdraws the report, then runs `body`. The rules stay, so traffic goes on.
+  /// Deletes the status report, then runs `body`. The rules stay, so traffic is not interrupted.
   public func stop(then body: @escaping () -> Void) {
     onStopped = body
     feed.close()
@@ -128,7 +128,7 @@ public final class ProxyProcess {
     switch effect {
     case .write(let update): write(update)
     case .revisionApplied(let revision):
-      // A file's writer waits for this line. A store's changes would fill the log with it.
+      // The writer of a records file waits for this line. With a store, it would flood the log.
       let level: LogLevel = caller == nil || metrics.revision.value == 0 ? .info : .debug
       logger.log(level, "synced Service rules", ["revision": revision])
       metrics.revision.set(revision)

@@ -1,17 +1,17 @@
 import Base
 public import NodeNetworkCore
 
-/// The choices that a proxy is started with.
+/// The configuration of a proxy.
 public struct ProxySettings: Sendable {
   public var node: String
-  /// There is one for each family that is carried, IPv4 first.
+  /// One network for each enabled IP family, IPv4 first.
   public var networks: [NodeNetwork]
-  /// Nil chooses IPVS where the kernel has it, and else nftables.
+  /// The proxy mode. Nil selects IPVS if the kernel supports it, and nftables otherwise.
   public var mode: ProxyMode?
   public var scheduler = IPVSScheduler.wrr
   public var overlay = OverlayMode.hostRoutes
   public var bgp = BGPSettings()
-  /// This is false where a CNI plugin routes to the pods of other nodes.
+  /// Whether the proxy routes to the pods of other nodes. False if a CNI plugin does so.
   public var routesPods = true
   /// The time between two checks for drift.
   public var syncPeriod = Duration.seconds(10)

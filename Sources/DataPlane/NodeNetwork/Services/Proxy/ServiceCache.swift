@@ -44,7 +44,7 @@ final class ServiceCache {
   func save(_ batch: NetworkBatch) -> NetworkBatch {
     hasListed = true
     writer.apply(batch)
-    // The kernel gets the change first.
+    // Defer the disk write, so that the kernel is updated first.
     loop.schedule(after: .zero) { [weak self] in self?.write() }
     guard var cached = cached.take() else { return batch }
     return cached.replace(with: batch)

@@ -4,11 +4,12 @@ import Netlink
 import NetworkModel
 import NodeNetworkCore
 
-/// Keeps the routes of a `RoutePlan` in the kernel. It remembers none of them, but reads them back.
+/// Syncs the routes of a `RoutePlan` to the kernel. It reads the current routes from the kernel
+/// instead of caching them.
 final class ClusterRoutes {
-  /// A sentence for each node whose pods were left without a route by the last `synchronize`.
+  /// One message for each node whose pods had no route after the last `synchronize`.
   private(set) var problems: [String] = []
-  /// The nodes that the last `synchronize` has routed.
+  /// The nodes that the last `synchronize` added routes to.
   private(set) var peers: [Peer] = []
   private let network: NodeNetwork
   private let mode: ProxyMode
@@ -18,7 +19,8 @@ final class ClusterRoutes {
   private let usesRouters: Bool
   private var kernel: NetlinkSocket
 
-  /// Changes nothing, and fails if the addresses do not fit each other or this host.
+  /// Throws if the configured addresses conflict with each other or with this host. Changes nothing
+  /// in the kernel.
   init(_ network: NodeNetwork, mode: ProxyMode, _ settings: ProxySettings) throws(ProxyFailure) {
     self.network = network
     self.mode = mode
@@ -30,11 +32,11 @@ final class ClusterRoutes {
     try checkAddresses()
   }
 
-  /// Writes what differs, and returns the number of differences.
+  /// Updates the routes that differ from the plan, and returns the number of differences.
   func synchronize(nodes: [String: NodeRecord]) throws(ProxyFailure) -> Int {
     let family = network.family
     var differences = 0
-    // Even a node without pods passes the traffic of its node ports on.
+    // Even a node without pods forwards NodePort traffic.
     if try withProxyFailure(to: "enable IP forwarding", { try IPStack.enableForwarding(family) }) {
       differences += 1
     }
@@ -67,7 +69,8 @@ final class ClusterRoutes {
     return differences + plan.deletions.count
   }
 
-  /// Removes all that any proxy has made here. Forwarding stays on, since others may rely on it.
+  /// Removes all routes and tunnels that a proxy created. IP forwarding stays enabled, because
+  /// other programs may need it.
   static func remove(_ family: IPFamily) throws(ProxyFailure) {
     try withProxyFailure(to: "remove the cluster's routes") {
       var kernel = try NetlinkSocket(.route)
@@ -114,7 +117,8 @@ final class ClusterRoutes {
     return true
   }
 
-  /// Returns whether the kernel took the entry. One node's trouble must not stop the others.
+  /// Returns whether the kernel accepted the entry. A failure for one node must not block the
+  /// others.
   private func add(_ addition: RoutePlan.Addition) throws(ProxyFailure) -> Bool {
     do {
       try kernel.perform([addition.entry.addition])

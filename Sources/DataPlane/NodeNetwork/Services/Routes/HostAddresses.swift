@@ -3,13 +3,14 @@ import EventLoop
 import Linux
 import Netlink
 
-/// Tells when the host's own addresses, at which its node ports are served, may have changed.
+/// Reports when the host's addresses, on which node ports are served, may have changed.
 final class HostAddresses: EventSource {
   private let loop: EventLoop
   private let notifications: NetlinkSocket
   private let onChange: () -> Void
 
-  /// The loop holds the source until `close`. Call `read` afterwards, so as to miss no change.
+  /// The loop retains the source until `close`. Call `read` afterwards, so that no change is
+  /// missed.
   init(loop: EventLoop, onChange: @escaping () -> Void) throws(ProxyFailure) {
     self.loop = loop
     self.onChange = onChange
@@ -22,7 +23,7 @@ final class HostAddresses: EventSource {
     }
   }
 
-  /// Lists the addresses, without loopback and without the one that each pod's link has.
+  /// Returns the host's addresses, excluding loopback addresses and the address of each pod's link.
   static func read() throws(ProxyFailure) -> Set<IPAddress> {
     try withProxyFailure(to: "read the host's addresses") {
       var kernel = try NetlinkSocket(.route)
@@ -37,7 +38,8 @@ final class HostAddresses: EventSource {
     if drainNotifications() { onChange() }
   }
 
-  /// A notification that was lost or cannot be read may have told of anything.
+  /// Reads the pending notifications, and returns whether an address may have changed. A lost or
+  /// unreadable notification counts as a change.
   private func drainNotifications() -> Bool {
     do {
       let (messages, isComplete) = try notifications.receivePending()

@@ -31,7 +31,8 @@ final class WireGuardKeyPublisher {
   /// Writes the key unless the store has it. Call this after each sync, which retries failures.
   func publish(_ key: WireGuardKey) {
     let now = Machine.now()
-    // Two proxies with the same node name would otherwise overwrite the key without pause.
+    // Rate-limit writes. Otherwise, two proxies with the same node name would overwrite the key
+    // continuously.
     guard key != stored, lastCall.map({ $0 + .seconds(1) <= now }) != false else { return }
     lastCall = now
     calls += 1

@@ -23,7 +23,7 @@ final class WireGuardSocket {
     self.socket = socket
   }
 
-  /// Writes what differs, and returns the number of differences.
+  /// Updates the device settings and peers that differ, and returns the number of differences.
   func synchronize(peers: [Peer], keys: [String: WireGuardKey]) throws(ProxyFailure) -> Int {
     var device = try read()
     var differences = 0

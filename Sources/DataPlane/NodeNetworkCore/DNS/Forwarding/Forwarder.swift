@@ -1,8 +1,8 @@
 import Base
 import DNS
 
-/// Takes lookups to the upstreams, one after another, and holds the requests that wait for them.
-/// Requests for the same lookup share one flight.
+/// Forwards lookups to the upstream servers, trying them in order, and holds the waiting requests.
+/// Requests for the same lookup share one upstream query.
 struct Forwarder {
   typealias Effect = NameServer.Effect
 
@@ -20,14 +20,15 @@ struct Forwarder {
   }
 
   enum Limits {
-    /// Each flight holds a socket.
+    /// Each pending lookup holds a socket.
     static let pendingLookups = 1000
     static let requests = 10_000
     static let requestsPerClient = 500
-    /// A namespace can have this many even if others have reached the limits, up to twice those.
+    /// The number of requests that a namespace may have even if the global limits are reached, up
+    /// to twice those limits.
     static let reservedRequests = 100
     static let timeout = Duration.seconds(1)
-    /// With three upstreams the sum is the 5 s for which a C library waits.
+    /// With three upstreams, the timeouts add up to the C library's 5 s timeout.
     static let lastAttemptTimeout = Duration.seconds(3)
   }
 
@@ -48,7 +49,8 @@ struct Forwarder {
     stubs.sort { $0.domain.labels.count > $1.domain.labels.count }
   }
 
-  /// Changes the servers that are responsible for a name. No other server is ever asked for it.
+  /// Calls `body` with the servers that are responsible for a name. No other server is queried for
+  /// it.
   private mutating func withUpstreams<Value>(
     for name: DomainName, _ body: (inout UpstreamServers) -> Value
   ) -> Value {
@@ -66,7 +68,7 @@ struct Forwarder {
         || pendingLookups[request.lookup] != nil)
   }
 
-  /// Lets a request wait for its lookup. Returns false if there is no upstream server.
+  /// Queues a request until its lookup completes. Returns false if there is no upstream server.
   mutating func forward(_ request: NameRequest, at now: Instant, into effects: inout [Effect])
     -> Bool
   {
@@ -83,7 +85,8 @@ struct Forwarder {
     return true
   }
 
-  /// Takes the outcome of an attempt. If that ends its flight, returns the answer and its takers.
+  /// Records the outcome of an attempt. If the lookup is complete, returns the answer and the
+  /// waiting requests.
   mutating func finish(
     _ attempt: UpstreamAttempt, _ outcome: UpstreamAttempt.Outcome, at now: Instant,
     into effects: inout [Effect]
@@ -106,7 +109,8 @@ struct Forwarder {
     return (answer, pending.requests)
   }
 
-  /// Tells whether a question is a probe that has come back, and shuns its upstream if so.
+  /// Returns whether a question is this server's own loop probe. If so, stops using the upstream
+  /// that sent it back.
   mutating func detectLoop(_ question: Question, into effects: inout [Effect]) -> Bool {
     guard let upstream = upstreams.detectLoop(of: question) else { return false }
     let text =

@@ -1,13 +1,14 @@
 import Base
 import DNS
 
-/// Remembers the answers of upstreams, the negative ones too (RFC 2308).
+/// Caches upstream answers, including negative answers (RFC 2308).
 struct ResponseCache {
   private var entries = ExpiringMap<Lookup, Answer>(weightMax: bytesMax)
 
-  /// The limit that kubeadm and k3s give CoreDNS.
+  /// The maximum TTL, as configured for CoreDNS by kubeadm and k3s.
   private static let ttlSecondsMax: UInt32 = 30
-  /// The least that RFC 9520 §3.2 allows. It spares a failing upstream the client's retries.
+  /// How long a failure is cached: the minimum that RFC 9520 §3.2 allows. It protects a failing
+  /// upstream from client retries.
   private static let failureSeconds: UInt32 = 1
   private static let bytesMax = 16 << 20
   /// Roughly the memory of a record or a key, beyond its size in a message.
@@ -15,7 +16,7 @@ struct ResponseCache {
 
   var count: Int { entries.count }
 
-  /// Returns a remembered answer, with the time that it has left as the TTL of all its records.
+  /// Returns a cached answer, with the TTL of all its records set to the remaining time.
   func answer(to lookup: Lookup, at now: Instant) -> Answer? {
     guard case (let answer, let expiry)? = entries.entry(for: lookup, at: now) else { return nil }
     return answer.withTTL(seconds: UInt32((expiry - now).components.seconds))
@@ -35,7 +36,7 @@ struct ResponseCache {
   private static func secondsMax(of answer: Answer, to question: Question) -> UInt32 {
     guard answer.isConclusive else { return failureSeconds }
     if answer.records.contains(where: { $0.type == question.type }) { return ttlSecondsMax }
-    // Only an SOA record says how long an absence lasts (RFC 2308 §5).
+    // Only an SOA record specifies the negative TTL (RFC 2308 §5).
     return min(answer.authorities.compactMap(\.data.negativeSeconds).first ?? 0, ttlSecondsMax)
   }
 }

@@ -1,6 +1,6 @@
 public import DNS
 
-/// One try to get a lookup answered by one upstream.
+/// One attempt to resolve a lookup with one upstream server.
 public struct UpstreamAttempt: Hashable, Sendable {
   public let lookup: Lookup
   /// The upstream's address and port.

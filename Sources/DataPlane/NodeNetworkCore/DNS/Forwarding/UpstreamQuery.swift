@@ -1,28 +1,29 @@
 public import Base
 public import DNS
 
-/// A question with all else in a query that can change its answer.
+/// A DNS question together with the query flags that can change its answer.
 public struct Lookup: Hashable, Sendable {
   var question: Question
   var wantsSignatures = false
   var disablesChecking = false
 }
 
-/// The conversation with one upstream about one lookup. It begins by UDP with EDNS, and falls back
-/// once to TCP and once to plain DNS.
+/// The protocol state of one lookup with one upstream. It starts with UDP and EDNS, and falls back
+/// at most once to TCP and once to plain DNS.
 public struct UpstreamQuery: Sendable {
   private var query: DNSMessage
   public private(set) var usesTCP = false
 
   public enum ResponseOutcome: Equatable, Sendable {
     case answered(Answer)
-    /// The query has changed, and is to be sent anew.
+    /// The query has changed and must be sent again.
     case resend
-    /// The bytes are no response to this query. The true one may yet come (RFC 5452 §9.1).
+    /// The bytes are not a response to this query. The real response may still arrive (RFC 5452
+    /// §9.1).
     case ignored
   }
 
-  /// Nobody must be able to guess the `id`.
+  /// `id` must be unpredictable.
   public init(_ lookup: Lookup, id: UInt16) {
     query = DNSMessage(id: id, flags: .recursionDesired, question: lookup.question)
     query.edns = DNSMessage.EDNS(wantsSignatures: lookup.wantsSignatures)
@@ -35,7 +36,8 @@ public struct UpstreamQuery: Sendable {
     guard let header = DNSMessage(headerOf: bytes), header.id == query.id,
       header.flags.contains(.response), header.opcode == query.opcode
     else { return .ignored }
-    // The header decides these cases: servers cut such responses anywhere behind it.
+    // Check these cases with the header only, because servers may truncate such responses anywhere
+    // after it.
     if header.flags.contains(.truncated), !usesTCP {
       usesTCP = true
       return .resend
@@ -48,7 +50,8 @@ public struct UpstreamQuery: Sendable {
     do {
       let response = try DNSMessage(decoding: bytes)
       guard response.question == query.question else { return .ignored }
-      // A server that neither recurses nor owns the name only refers to others (RFC 2308 §2.2).
+      // A server that is neither recursive nor authoritative only returns a referral (RFC 2308
+      // §2.2).
       let isReferral =
         response.answer.code == .noError && response.answer.records.isEmpty
         && response.flags.isDisjoint(with: [.authoritative, .recursionAvailable])

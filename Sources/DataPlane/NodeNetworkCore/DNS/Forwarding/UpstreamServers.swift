@@ -1,11 +1,11 @@
 import Base
 import DNS
 
-/// The servers that are asked for other names, and the order in which to try them.
+/// The upstream servers for external names, and the order in which to try them.
 ///
-/// An upstream that forwards to this server seems silent, for the question that comes back only
-/// waits for itself. So a silent upstream is asked for a random name, its probe. If that question
-/// arrives here, there is a loop.
+/// An upstream that forwards to this server appears unresponsive, because the returning query waits
+/// for its own lookup. An unresponsive upstream is therefore sent a probe for a random name. If the
+/// probe arrives at this server, there is a loop.
 struct UpstreamServers {
   private var servers: [Server] = []
   private var random: PRNG
@@ -21,7 +21,7 @@ struct UpstreamServers {
     var isLoop = false
   }
 
-  /// After this time, a faulty upstream gets its place back.
+  /// The time after which a failed upstream returns to its configured position.
   private static let penalty = Duration.seconds(30)
   private static let attemptsMax = 3
 
@@ -33,7 +33,8 @@ struct UpstreamServers {
     servers = addresses.map { Server(address: $0) }
   }
 
-  /// Keeps the given order, but puts silent upstreams last and leaves loops out.
+  /// Returns the upstreams in configured order, with unresponsive ones last and looping ones
+  /// omitted.
   mutating func order(at now: Instant) -> ArraySlice<String> {
     for index in servers.indices where servers[index].fault.map({ $0.until <= now }) == true {
       servers[index].fault = nil
@@ -42,7 +43,8 @@ struct UpstreamServers {
     return usable.map(\.address).prefix(Self.attemptsMax)
   }
 
-  /// Notes that an upstream gave no answer. If that is news, returns the probe to send to it.
+  /// Records that an upstream did not respond. If the failure is new, returns the probe to send to
+  /// it.
   mutating func recordFailure(of address: String, at now: Instant) -> Question? {
     guard let index = servers.firstIndex(where: { $0.address == address && $0.fault == nil }) else {
       return nil
@@ -52,7 +54,8 @@ struct UpstreamServers {
     return probe
   }
 
-  /// Takes a question that has arrived. If it proves a loop, returns the upstream at fault.
+  /// If an incoming question is a loop probe, marks the upstream that causes the loop and returns
+  /// it.
   mutating func detectLoop(of question: Question) -> String? {
     guard question.type == .hinfo,
       let index = servers.firstIndex(where: { $0.fault?.probe == question })

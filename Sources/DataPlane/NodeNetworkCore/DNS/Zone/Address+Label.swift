@@ -1,7 +1,7 @@
 import Base
 import DNS
 
-/// An address is spelled as one label with dashes: `10-244-0-5` or `2001-db8--1`.
+/// Converts between an address and a DNS label with dashes: `10-244-0-5` or `2001-db8--1`.
 extension IPAddress {
   init?(label: String) {
     func text(_ separator: Character) -> String { String(label.map { $0 == "-" ? separator : $0 }) }

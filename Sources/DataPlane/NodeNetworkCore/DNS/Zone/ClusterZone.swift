@@ -3,7 +3,7 @@ public import DNS
 import NetworkModel
 import Objects
 
-/// Answers for the cluster's names, after Kubernetes' DNS specification 1.1.0:
+/// Answers queries for cluster names, according to the Kubernetes DNS specification 1.1.0:
 ///
 ///     dns-version.<domain>                      TXT
 ///     ns.dns.<domain>                           A, this server
@@ -12,9 +12,9 @@ import Objects
 ///     5.0.244.10.in-addr.arpa                   PTR
 ///     5.0.0.0.[...].0.0.d.f.ip6.arpa            PTR
 ///
-/// Records are made when they are asked for, so there is nothing to keep in step with the index.
-/// A name that only leads to others exists without records (RFC 8020): the functions below return
-/// an empty list for it, and nil for a name that does not exist.
+/// Records are generated for each query, so there is no state to sync with the index. An empty
+/// non-terminal exists but has no records (RFC 8020). The methods below return an empty list for
+/// it, and nil for a name that does not exist.
 public struct ClusterZone: Sendable {
   public let domain: DomainName
   public var index = NetworkIndex()
@@ -22,10 +22,10 @@ public struct ClusterZone: Sendable {
   private let ranges: [IPRange]
   private let authority: RecordData
 
-  /// The default of CoreDNS' kubernetes plugin, for records and for their absence.
+  /// The TTL of positive and negative answers. It is the default of the CoreDNS kubernetes plugin.
   static let ttlSeconds: UInt32 = 5
 
-  /// No upstream is asked for the names of the addresses in `ranges`.
+  /// Reverse lookups of addresses in `ranges` are never forwarded upstream.
   public init(domain: DomainName, serverAddress: IPAddress, ranges: [IPRange]) {
     self.domain = domain
     self.ranges = ranges
@@ -35,13 +35,15 @@ public struct ClusterZone: Sendable {
       negativeSeconds: Self.ttlSeconds)
   }
 
-  /// Returns nil if the name is not the cluster's. An alias is not followed.
+  /// Returns the answer, or nil if the name is outside the cluster's zones. Does not follow
+  /// aliases.
   func answer(_ question: Question) -> Answer? {
     if let stem = question.name.relativeName(in: domain) {
       return answer(question, from: records(at: stem.labels[...], for: question.type), in: domain)
     }
     guard let range = question.name.reversedRange else { return nil }
-    // A name that leads to addresses exists. An upstream would deny it, and so all names below it.
+    // An empty non-terminal exists. An upstream would return NXDOMAIN, which also denies all names
+    // below it.
     let found = range.first == range.last ? pointers(of: range.first) : []
     guard found?.isEmpty == false || ranges.contains(where: { $0.contains(range) }) else {
       return nil
@@ -61,7 +63,7 @@ public struct ClusterZone: Sendable {
       return Answer(found == nil ? .noSuchName : .noError, authorities: [soa])
     }
     if matching.count > 1 {
-      // An endpoint can stand in several slices.
+      // An endpoint can appear in several slices.
       var seen: Set<RecordData> = []
       matching = matching.filter { seen.insert($0).inserted }
     }
@@ -108,7 +110,7 @@ public struct ClusterZone: Sendable {
     let targets = index.services(holding: address).flatMap {
       names(of: $0)?.names(of: address) ?? []
     }
-    // getnameinfo takes the first, and programs expect the hostname that the pod was given.
+    // getnameinfo uses the first name, and programs expect the pod's configured hostname.
     let ordered = targets.filter(\.isChosen) + targets.filter { !$0.isChosen }
     return ordered.isEmpty ? nil : ordered.map { .ptr($0.name) }
   }
@@ -119,7 +121,8 @@ public struct ClusterZone: Sendable {
     }
   }
 
-  /// Finding each target's address walks all endpoints, so only short lists get this courtesy.
+  /// Additional records are only added to short lists, because resolving each target scans all
+  /// endpoints.
   private static let resolvedTargetsMax = 32
 
   private func addresses(ofTargets records: [RecordData]) -> [ResourceRecord] {

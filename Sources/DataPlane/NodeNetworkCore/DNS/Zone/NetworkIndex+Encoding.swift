@@ -2,8 +2,8 @@ public import Base
 import NetworkModel
 import Objects
 
-/// The copy that a name server keeps on disk: a line that names the format, the store's keys and
-/// values behind their lengths, and a CRC-32C of all that.
+/// The format of the DNS server's disk cache: a header line that names the format, the
+/// length-prefixed store keys and values, and a CRC-32C of both.
 extension NetworkIndex {
   private static let format = Bytes("keelson names 1\n")
 
@@ -19,7 +19,7 @@ extension NetworkIndex {
     return buffer.take()
   }
 
-  /// Returns nil for a copy that is damaged, or of another format.
+  /// Returns nil if the data is corrupt or has another format.
   public init?(decoding bytes: Bytes) {
     guard bytes.hasPrefix(Self.format), bytes.count >= Self.format.count + 4 else { return nil }
     let body = bytes.prefix(bytes.count - 4)

@@ -2,8 +2,8 @@ import Base
 public import NetworkModel
 import Objects
 
-/// The records under /network/, arranged so that each question finds its own at once. A change
-/// costs the size of its record.
+/// The records under /network/, indexed for DNS lookups. The cost of a change is proportional to
+/// the size of its record.
 public struct NetworkIndex: Sendable {
   typealias Address = IPAddress
 
@@ -12,11 +12,12 @@ public struct NetworkIndex: Sendable {
   private var nodes: [String: NodeRecord] = [:]
   private var namespaces = Multiset<String>()
   private var nodeAddresses = Multiset<IPAddress>()
-  /// Lists a Service once for each time that it or one of its slices has the address.
+  /// The Services by address. A Service is listed once for each occurrence of the address in it or
+  /// in its slices.
   private var servicesByAddress: [Address: [ServiceName]] = [:]
 
-  /// Every cluster has a Service. Before the first one, the records are yet to be read or written,
-  /// and the absence of a name means nothing.
+  /// Whether at least one Service has been seen. Every cluster has a Service, so until then the
+  /// records are incomplete and a missing name may still exist.
   public private(set) var hasSynced = false
 
   public init(_ records: [NetworkChange] = []) {

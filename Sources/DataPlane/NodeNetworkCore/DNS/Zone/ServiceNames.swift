@@ -5,16 +5,16 @@ import Objects
 
 /// The records at and below the name of one Service (the specification's §2.3 to §2.5).
 ///
-/// CoreDNS adds two things on which programs rely, and so does this: the Service's own name has the
-/// SRV records of all ports, and endpoints have names even if the Service is not headless.
+/// Like CoreDNS, it adds two features on which programs rely: the Service's name has the SRV
+/// records of all ports, and endpoints have names even if the Service is not headless.
 struct ServiceNames {
   let name: ServiceName
   let service: ServiceRecord
   let index: NetworkIndex
   let domain: DomainName
 
-  /// Takes the labels in front of the Service's name. Returns nil if there is no such name, and
-  /// otherwise at least the records of `type`.
+  /// Returns the records at the `labels` that precede the Service's name, including at least those
+  /// of `type`. Returns nil if the name does not exist.
   func records(at labels: ArraySlice<String>, for type: RecordType) -> [RecordData]? {
     if let target = service.externalName {
       return labels.isEmpty ? DomainName(target).map { [.cname($0)] } : nil
@@ -32,8 +32,8 @@ struct ServiceNames {
     return labels.count == 1 ? [] : found
   }
 
-  /// Lists the names at which the PTR records of an address point. A name is chosen unless it
-  /// merely spells the address.
+  /// Returns the targets of the PTR records of an address. `isChosen` is false for a name that is
+  /// derived from the address.
   func names(of address: IPAddress) -> [(name: DomainName, isChosen: Bool)] {
     guard service.externalName == nil, let serviceDomain else { return [] }
     if service.clusterIPs.contains(address) { return [(serviceDomain, true)] }
@@ -61,11 +61,12 @@ struct ServiceNames {
     return found.isEmpty ? nil : found.map(\.address.record)
   }
 
-  /// More SRV records than the largest message holds. Ports times endpoints can be far more.
+  /// The limit on SRV records, which is more than the largest message holds. Ports times endpoints
+  /// can be far higher.
   private static let srvRecordsMax = 8192
 
-  /// Makes SRV records for the ports that `choose` picks. No proxy stands before the endpoints of a
-  /// headless Service, so their own port numbers count.
+  /// Returns SRV records for the ports that `choose` selects. A headless Service is not proxied, so
+  /// its records use the endpoints' port numbers.
   private func srvRecords(_ choose: ([NamedPort]) -> [UInt16]) -> [RecordData] {
     var remaining = Self.srvRecordsMax
     func records(_ ports: [NamedPort], at targets: [DomainName]) -> [RecordData] {

@@ -2,13 +2,14 @@ import Base
 public import NetworkModel
 import Objects
 
-/// Remembers the records that a reader was given, to turn a new list into the changes it means.
+/// The records delivered to a consumer, used to convert a relist into changes.
 public struct KnownRecords: Sendable {
   private var records: [NetworkKey: NetworkChange] = [:]
 
   public init() {}
 
-  /// Returns the removals of the records that `list` lacks, then its new and changed ones.
+  /// Returns deletions for the records missing from `list`, followed by its new and changed
+  /// records.
   public mutating func replace(with list: [NetworkChange]) -> [NetworkChange] {
     var previous = records
     records = Dictionary(minimumCapacity: list.count)

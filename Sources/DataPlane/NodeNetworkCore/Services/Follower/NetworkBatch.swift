@@ -1,13 +1,13 @@
 public import Base
 public import NetworkModel
 
-/// Changes of the network's records, in order. A reader's first batch holds all records.
+/// Changes to the network records, in order. A consumer's first batch contains all records.
 public struct NetworkBatch: Hashable, Sendable {
   public var changes: [NetworkChange]
-  /// The store's revision up to which the reader now knows everything. Versions of a file are
-  /// counted from 1.
+  /// The store revision up to which the consumer is now in sync. For a file, its version, starting
+  /// at 1.
   public var revision: Int64
-  /// Tells whether a stopping pod waits to hear that this revision is in the kernel.
+  /// Whether a terminating pod is waiting for confirmation that this revision is in the kernel.
   public var wantsAcknowledgement: Bool
   /// All records of load balancers' addresses, if one of them has changed.
   public var balancers: [IPAddress: BalancerRecord]?

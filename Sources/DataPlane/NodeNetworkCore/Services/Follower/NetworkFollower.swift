@@ -4,9 +4,10 @@ import Informers
 import NetworkModel
 import Objects
 
-/// Follows the keys below `/network/`, and hands them on as batches of decoded changes.
+/// Watches the keys under `/network/`, and delivers them as batches of decoded changes.
 ///
-/// Its reader never learns that a watch broke: a later list arrives as the changes that it means.
+/// A broken watch is invisible to the consumer, because a relist is delivered as the equivalent
+/// changes.
 public struct NetworkFollower: Core, Sendable {
   private var feed: PrefixFeed
   private var known = KnownRecords()
@@ -94,7 +95,8 @@ public struct NetworkFollower: Core, Sendable {
     return batch
   }
 
-  /// An unreadable record counts as removed, so that all readers agree whenever they started.
+  /// An unparsable record is treated as deleted, so that all consumers agree regardless of when
+  /// they started.
   private static func decode(
     _ value: Bytes?, at key: NetworkKey, _ effects: inout [Effect]
   ) -> NetworkChange {

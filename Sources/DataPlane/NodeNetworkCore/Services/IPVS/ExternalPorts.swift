@@ -1,24 +1,24 @@
 import Base
 public import Netlink
 
-/// Plans the routing that brings the packets for external addresses to IPVS.
+/// Plans the policy routing that delivers packets for external IPs to IPVS.
 ///
-/// IPVS sees only packets that are delivered to the host. If a whole external address were local,
-/// every node would answer ARP for it and offer its own servers there. So a rule picks out each
-/// Service's port, and leads to a table in which everything is local:
+/// IPVS sees only packets that are delivered locally. If an entire external IP were local, every
+/// node would answer ARP for it and expose its own servers on it. A rule therefore matches each
+/// Service port, and selects a table in which all addresses are local:
 ///
 ///     108:  to 203.0.113.7 ipproto tcp dport 80 lookup 108
 ///     local default dev lo table 108
 public struct ExternalPorts: Sendable {
-  /// Send these before IPVS changes, and `additions` after it: a port that is local without its
-  /// service would lead to a server of the host.
+  /// Send these before the IPVS changes, and `additions` after them. A port that is local but has
+  /// no IPVS service would reach a server on the host.
   public private(set) var deletions = NetlinkBatch()
   public private(set) var additions = NetlinkBatch()
 
   /// The number of the table, which is also its route's `proto` and its rules' priority.
   private static let mark: UInt8 = 108
 
-  /// Plans changes of a table that the kernel holds.
+  /// Plans incremental changes to a table that the kernel already has.
   public init(_ changes: [TableChange]) {
     for change in changes {
       let old = change.old.flatMap { Self.rule(for: change.frontend, $0) }
@@ -28,7 +28,7 @@ public struct ExternalPorts: Sendable {
     }
   }
 
-  /// Plans the way from the kernel's rules and routes to those that `table` needs.
+  /// Plans the changes from the kernel's rules and routes to those that `table` needs.
   public init(
     from rules: [RoutingRule], _ routes: [NetworkRoute], to table: [Frontend: VirtualService],
     network: NodeNetwork
@@ -42,7 +42,7 @@ public struct ExternalPorts: Sendable {
     for rule in desired where !unchanged.contains(rule) { additions.add(rule.addition) }
   }
 
-  /// Plans the removal of those that are ours.
+  /// Plans the removal of the rules and routes that the proxy created.
   public init(removingFrom rules: [RoutingRule], _ routes: [NetworkRoute]) {
     for rule in rules where rule.table == Self.mark && rule.priority == Self.mark {
       if case .to = rule.selector { deletions.add(rule.deletion) }
@@ -53,8 +53,8 @@ public struct ExternalPorts: Sendable {
   }
 
   private static func rule(for frontend: Frontend, _ row: VirtualService) -> RoutingRule? {
-    // The host cannot send ICMP from an address that is not its own, so a datagram without an
-    // endpoint is left to be refused on its way through.
+    // The host cannot send ICMP from an address that it does not own, so a datagram without an
+    // endpoint is rejected in the forward path instead.
     guard row.kind == .externalIP, frontend.transport != .udp || !row.backends.isEmpty else {
       return nil
     }
@@ -65,9 +65,9 @@ public struct ExternalPorts: Sendable {
   private static func route(_ network: NodeNetwork) -> NetworkRoute {
     var route = NetworkRoute(to: IPRange(all: network.family), linkIndex: NetworkLink.loopbackIndex)
     (route.kind, route.table, route.origin) = (.local, mark, mark)
-    // The host's own clients would else send from the external address.
+    // Otherwise, clients on the host would use the external IP as their source.
     route.source = network.nodeAddress
-    // IPv6 has no route without a metric.
+    // An IPv6 route always has a metric.
     if network.family == .v6 { route.metric = UInt32(mark) }
     return route
   }

@@ -1,30 +1,31 @@
 public import Base
 public import Netlink
 
-/// Turns a node's table into commands for IPVS, and keeps track of the endpoints that drain.
+/// Converts a node's service table into IPVS commands, and tracks the draining endpoints.
 ///
-///                 leaves its row                no connection is left,
+///                 removed                       no connection is left,
 ///     weight n  ------------------>  weight 0  ------------------------>  deleted
-///               <------------------             or `drainTimeMax` is over
-///                   comes back
+///               <------------------             or `drainTimeMax` expires
+///                   added again
 ///
-/// UDP has no connection to finish, so its endpoints are deleted at once. The weight is all that
-/// the kernel keeps of a drain: a proxy that starts takes it up, and counts the time anew.
+/// UDP has no connections to drain, so its endpoints are deleted immediately. The kernel stores
+/// only the zero weight of a drain, so a restarted proxy resumes the drain with a new deadline.
 public struct IPVSPlan: Sendable {
   private let scheduler: IPVSScheduler
   private let serviceRange: IPRange
   private var broadcasts: Set<IPAddress> = []
-  /// The time at which each draining endpoint is deleted at the latest.
+  /// The deadline for deleting each draining endpoint.
   private var drains: [IPVSService.Key: [IPEndpoint: Instant]] = [:]
-  /// The time at which `finishDrains` wants to be called.
+  /// The time at which `finishDrains` must be called.
   public private(set) var nextDue: Instant?
 
   public typealias Destinations = [IPVSService.Key: [IPVSDestination]]
 
-  /// This flag tells our services from those of other programs, even after a restart.
+  /// The flag that distinguishes the proxy's services from those of other programs, even after a
+  /// restart.
   private static let ownerFlag = IPVSService.Flags.spare
   private static let drainTimeMax = Duration.seconds(15 * 60)
-  /// The kernel does not tell when a connection ends, so it is asked this often.
+  /// The polling interval for draining endpoints. The kernel does not report closed connections.
   private static let drainCheckInterval = Duration.seconds(1)
 
   public init(_ network: NodeNetwork, scheduler: IPVSScheduler) {
@@ -32,20 +33,20 @@ public struct IPVSPlan: Sendable {
     serviceRange = network.serviceRange
   }
 
-  /// Plans the removal of the services that a proxy has made.
+  /// Plans the removal of the services that a proxy created.
   public static func removal(from services: [IPVSService]) -> [IPVSCommand] {
     services.filter { $0.flags.contains(ownerFlag) }.map { .deleteService($0.key) }
   }
 
-  /// Leaves out the endpoints at the broadcast addresses of the host's networks. The API cannot
-  /// know these, and IPVS would refuse them at every attempt. The next call must be `synchronize`.
+  /// Excludes endpoints at the broadcast addresses of the host's networks. The API server cannot
+  /// know these addresses, and IPVS always rejects them. The next call must be `synchronize`.
   public mutating func excludeBroadcasts(of networks: [IPRange]) {
     let wide = networks.filter { $0.family == .v4 && $0.prefixLength < 31 }
     broadcasts = Set(wide.map(\.last))
   }
 
-  /// Plans the way from what the kernel holds to `table`. Another program's service stays, unless
-  /// it lies in the service range or at a frontend of the table.
+  /// Plans the changes from the kernel's state to `table`. Another program's service is kept,
+  /// unless it is in the Service CIDR or at a frontend of the table.
   public mutating func synchronize(
     _ services: [IPVSService], _ destinations: Destinations, with table: [Frontend: VirtualService],
     now: Instant
@@ -72,7 +73,7 @@ public struct IPVSPlan: Sendable {
     return commands
   }
 
-  /// Plans changes of a table that the kernel holds.
+  /// Plans incremental changes to a table that the kernel already has.
   public mutating func apply(_ changes: [TableChange], now: Instant) -> [IPVSCommand] {
     var commands: [IPVSCommand] = []
     for change in changes {
@@ -91,10 +92,11 @@ public struct IPVSPlan: Sendable {
     return commands
   }
 
-  /// The services whose destinations `finishDrains` has to see.
+  /// The services whose destinations must be passed to `finishDrains`.
   public var drainingServices: [IPVSService.Key] { drains.keys.sorted() }
 
-  /// Plans the deletion of the draining endpoints that have no connection left, or no time.
+  /// Plans the deletion of the draining endpoints that have no connections or are past their
+  /// deadline.
   public mutating func finishDrains(_ destinations: Destinations, now: Instant) -> [IPVSCommand] {
     var commands: [IPVSCommand] = []
     for key in drainingServices {
@@ -121,7 +123,7 @@ public struct IPVSPlan: Sendable {
   }
 
   private func service(_ key: IPVSService.Key, _ row: VirtualService) -> IPVSService {
-    // No other scheduler gives each endpoint the share of its weight.
+    // Only wrr distributes connections in proportion to the weights.
     let scheduler = row.weights.contains { $0.value > 1 } ? .wrr : scheduler
     return IPVSService(
       key, scheduler: scheduler.rawValue, flags: scheduler.flags.union(Self.ownerFlag),
@@ -134,7 +136,7 @@ public struct IPVSPlan: Sendable {
     if old != new { commands.append(old == nil ? .addService(new) : .setService(new)) }
   }
 
-  /// Packets pass between two commands, so the new endpoints come before the old ones go.
+  /// Adds new endpoints before it removes old ones, because traffic flows between commands.
   private mutating func planUpdate(
     _ key: IPVSService.Key, from existing: [IPVSDestination], to backends: [IPVSDestination],
     now: Instant, _ commands: inout [IPVSCommand]

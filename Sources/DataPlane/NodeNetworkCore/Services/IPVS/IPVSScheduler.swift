@@ -1,10 +1,10 @@
 import Netlink
 
-/// The way in which IPVS picks an endpoint for a new connection, under the kernel's name for it.
+/// The algorithm that IPVS uses to select an endpoint for a new connection, by its kernel name.
 public enum IPVSScheduler: String, CaseIterable, Sendable {
   case rr, wrr, lc, wlc, sh, mh, sed, nq
 
-  /// Without the fallback, a client whose hash names a draining endpoint would be refused.
+  /// Without the fallback flag, a client that hashes to a draining endpoint would be rejected.
   var flags: IPVSService.Flags {
     switch self {
     case .rr, .wrr, .lc, .wlc, .sed, .nq: []

@@ -1,14 +1,14 @@
 import Netlink
 
-/// The rules with which nftables keeps a client with its endpoint.
+/// The nftables rules for session affinity.
 ///
-/// The kernel itself remembers the endpoint's address, and checks at each new connection that the
-/// frontend still has it. So clients stay while the proxy restarts or other endpoints change, and
-/// leave an endpoint with the very transaction that removes it.
+/// The kernel stores each client's endpoint address, and checks for each new connection that the
+/// frontend still has that endpoint. Affinity therefore survives proxy restarts and changes to
+/// other endpoints, and ends with the transaction that removes the endpoint.
 ///
-/// A rule has no variable in which to carry the address from the first lookup to the second, and
-/// the packet's mark belongs to other programs. The packet's destination serves instead, which is
-/// about to be replaced anyway.
+/// A rule has no variable to pass the address from the first lookup to the second, and the packet
+/// mark belongs to other programs. The packet's destination is used instead, because it is about to
+/// be replaced anyway.
 enum AffinityRules {
   /// The endpoints of frontends with affinity, by their address.
   static let endpoints = NFTSet(
@@ -18,7 +18,7 @@ enum AffinityRules {
     "affinity-clients", key: FrontendKey.current + [.sourceAddress], value: [.destinationAddress],
     capacity: 262_144, isDynamic: true)
 
-  /// Sends a known client to its endpoint. Any other packet goes on as it came.
+  /// Sends a known client to its endpoint. Other packets continue unchanged.
   static let lookUpClient: NFTRule = [
     .rewriteDestination(clients.key, by: clients), .jump(check.name),
   ]
@@ -33,7 +33,7 @@ enum AffinityRules {
       [.restoreDestination, .deleteElement(clients.key, in: clients)],
     ])
 
-  /// Declares the set of the frontends that remember their clients for this long.
+  /// Returns the set of the frontends that have this affinity timeout.
   static func frontends(seconds: UInt32) -> NFTSet {
     NFTSet("affinity-\(seconds)s", key: FrontendKey.current)
   }
@@ -47,7 +47,8 @@ enum AffinityRules {
           seconds: seconds))
     }
     let remember = NFTChain("remember-endpoint", rules: rules)
-    // At these two places a packet has its endpoint already, and still has its client's address.
+    // At these two hooks, a packet already has its endpoint as destination and still has its client
+    // as source.
     let priority = SourceNATRules.priority - 1
     let entry: NFTRule = [.goto(remember.name)]
     return NFTLayout(

@@ -4,15 +4,15 @@ import Netlink
 /// The rules with which nftables picks an endpoint for a new connection.
 ///
 /// A frontend's endpoints fill the slots `0..<count` of one map. There is a rule for each count
-/// that occurs, the highest first, which draws a slot below that count. A draw either finds one of
-/// the slots, each as likely as the others, or misses and leaves the packet to the next rule.
-/// The rule of the frontend's own count cannot miss. An endpoint of weight n fills n slots.
+/// that occurs, highest first, which picks a random slot below that count. The rule either hits one
+/// of the slots with uniform probability, or misses and passes the packet to the next rule. The
+/// rule for the frontend's own count cannot miss. An endpoint of weight n fills n slots.
 ///
-/// A map of verdicts could lead straight to that rule, but the kernel checks all of such a map for
-/// loops whenever it gains an element, so that one change would cost the table's size.
+/// A verdict map could jump directly to that rule, but the kernel checks the entire map for loops
+/// on each insertion, so the cost of a change would grow with the table size.
 enum BalancingRules {
-  // With a capacity the kernel makes a set's hash table once, 10 MiB for these two. Growing them
-  // step by step would make a whole load three times as dear.
+  // With a capacity, the kernel allocates a set's hash table once: 10 MiB for these two. Growing
+  // them incrementally would make a full load three times as expensive.
 
   /// The frontends that have endpoints.
   static let served = NFTSet("services", key: FrontendKey.current, capacity: 190_000)
@@ -20,7 +20,7 @@ enum BalancingRules {
     "endpoints", key: FrontendKey.current + [.random(below: 1)],
     value: [.destinationAddress, .destinationPort], capacity: 750_000)
 
-  /// A connection that has been claimed could not be translated any more.
+  /// Runs before `ClaimRules`, because a connection's destination can be translated only once.
   private static let priority = ClaimRules.priority - 10
 
   static func layout(endpointCounts: Set<UInt32>, hasAffinity: Bool) -> NFTLayout {

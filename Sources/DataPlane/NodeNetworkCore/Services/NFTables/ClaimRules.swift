@@ -1,12 +1,13 @@
 import Netlink
 
-/// The rules that keep host ports off the service range. Both back ends need them.
+/// The rules that prevent host ports from intercepting traffic to the Service CIDR. Both backends
+/// need them.
 ///
-/// The name server's address counts as the host's own, and under IPVS the whole range does. So a
-/// host port 53, be it a pod's or Docker's, would take that port there too. A connection's
-/// destination is translated only once, and these rules come first and translate it into itself.
+/// The DNS server's address is local to the host, and with IPVS the entire CIDR is. A host port 53
+/// of a pod or of Docker would therefore also capture that port on these addresses. A connection's
+/// destination is translated only once, so these rules run first and translate it to itself.
 enum ClaimRules {
-  /// The chains of host ports stand at -100.
+  /// Runs before the host port chains, which have priority -100.
   static let priority: Int32 = -110
 
   static func layout(_ network: NodeNetwork) -> NFTLayout {

@@ -1,19 +1,19 @@
 import Base
 import Netlink
 
-/// The rules that keep an external address to some clients, as for `loadBalancerSourceRanges`. Both
-/// back ends need them.
+/// The rules that restrict an external IP to certain clients, as for `loadBalancerSourceRanges`.
+/// Both backends need them.
 ///
-/// Each range that occurs has one rule, and a set of the frontends that it may use.
+/// Each distinct source range has one rule, and a set of the frontends that it may access.
 enum ClientRules {
   /// The frontends that only some clients may use.
   static let restricted = NFTSet("restricted", key: FrontendKey.current)
 
-  /// Here a connection is tracked already, but neither translated nor refused.
+  /// At this priority, a connection is already tracked, but not yet translated or rejected.
   private static let priority: Int32 = -160
 
   static func frontends(openTo range: IPRange) -> NFTSet {
-    // `nft` reads no colon in a name.
+    // `nft` does not accept a colon in a name.
     NFTSet("open-to-" + String("\(range)".map { $0 == ":" ? "_" : $0 }), key: FrontendKey.current)
   }
 

@@ -1,7 +1,7 @@
 import Base
 import Netlink
 
-/// The rule that limits the rate of pods' queries to the DNS server. Both back ends need it.
+/// The rule that rate-limits pods' queries to the DNS server. Both backends need it.
 ///
 /// The server limits each namespace, but must read a query to drop it. That takes CPU time, and
 /// once its socket's buffer is full, the kernel drops the queries of all pods.
@@ -12,8 +12,8 @@ enum DNSRateRules {
     "dns-servers", key: [.destinationAddress], capacity: 65536, isDynamic: true)
   /// The queries per second of one pod that always pass.
   private static let reserve: UInt32 = 1000
-  /// The further queries per second of all pods. It is above a namespace's limit, so that the
-  /// server notices an excess and reports it.
+  /// The additional queries per second shared by all pods. It is above a namespace's limit, so that
+  /// the server detects and reports an excess.
   private static let shared = UInt32(2 * NameServer.queriesPerSecond)
   /// About a fifth of what the socket's buffer holds.
   private static let burst: UInt32 = 1000

@@ -1,7 +1,7 @@
 public import Base
 public import Netlink
 
-/// Reads from the kernel's elements where a frontend leads.
+/// Looks up a frontend's endpoints in the kernel's set elements.
 extension NFTablesPlan {
   /// `missing` needs the elements of these sets.
   public static let lookupSets = (
@@ -13,7 +13,7 @@ extension NFTablesPlan {
     SourceNATRules.preservingSource.name, SourceNATRules.masquerading.name,
   ]
 
-  /// Returns those of the endpoints to which no slot of the frontend leads.
+  /// Returns the expected endpoints that are in none of the frontend's slots.
   public static func missing(
     _ expected: [IPEndpoint], of frontend: Frontend, served: [NFTElement], endpoints: [NFTElement]
   ) -> [IPEndpoint] {

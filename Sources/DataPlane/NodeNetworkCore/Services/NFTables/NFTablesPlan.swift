@@ -3,8 +3,8 @@ public import Netlink
 
 /// The proxy's nftables table for a flat table of services.
 ///
-/// In both modes it refuses connections and translates sources. Where IPVS does not pick the
-/// endpoints, it does that too. A row becomes elements of sets, and these depend on that row alone.
+/// In both modes, the table rejects connections and performs source NAT. In nftables mode, it also
+/// selects endpoints. Each row maps to set elements that depend only on that row.
 public struct NFTablesPlan: Sendable {
   private let network: NodeNetwork
   private let mode: ProxyMode
@@ -25,7 +25,7 @@ public struct NFTablesPlan: Sendable {
     }
   }
 
-  /// Makes the plan for a table without rows.
+  /// Creates the plan for an empty table.
   public init(_ network: NodeNetwork, mode: ProxyMode) {
     self.network = network
     self.mode = mode
@@ -54,7 +54,7 @@ public struct NFTablesPlan: Sendable {
     return timeouts.isEmpty ? plain : plain + AffinityRules.layout(timeouts: timeouts)
   }
 
-  /// Starts anew with a whole table, and returns the elements that each set must have.
+  /// Resets the plan to a complete table, and returns the elements that each set must have.
   public mutating func load(_ table: [Frontend: VirtualService]) -> [String: [NFTElement]] {
     self = NFTablesPlan(network, mode: mode)
     var elements: [String: [NFTElement]] = [:]
@@ -69,7 +69,7 @@ public struct NFTablesPlan: Sendable {
     return elements
   }
 
-  /// Takes changes, each of another frontend, and returns the transaction that they call for.
+  /// Applies the changes, at most one for each frontend, and returns the resulting transaction.
   public mutating func apply(_ changes: [TableChange]) -> [NFTChange] {
     let before = self
     var old: [String: [NFTElement]] = [:]
@@ -91,7 +91,7 @@ public struct NFTablesPlan: Sendable {
     return steps
   }
 
-  /// Counts a row in (1) or out (-1), and collects its elements by the names of their sets.
+  /// Adds (1) or removes (-1) a row from the counts, and collects its elements by set name.
   private mutating func count(
     _ delta: Int, of frontend: Frontend, _ service: VirtualService,
     collecting elements: inout [String: [NFTElement]]
@@ -114,7 +114,7 @@ public struct NFTablesPlan: Sendable {
 
     var backends = service.backends
     if let seconds = service.affinitySeconds {
-      // Only an endpoint's address is remembered, so one port must stand for each address.
+      // Affinity stores only an endpoint's address, so only one port can be used for each address.
       var addresses: Set<IPAddress> = []
       backends = backends.filter { addresses.insert($0.address).inserted }
       timeouts.add(delta, of: seconds)

@@ -1,18 +1,19 @@
 import Base
 import Netlink
 
-/// The rules that refuse at once what no endpoint will answer. Both back ends need them.
+/// The rules that immediately reject traffic that has no endpoint. Both backends need them.
 enum RejectRules {
   /// The frontends that have no endpoints.
   static let noEndpoints = NFTSet("no-endpoints", key: FrontendKey.current)
 
-  // IPVS takes its packets at input 99 and at output -99. Refusals come before that, because it
-  // lets clients wait. The guard comes after it, and so sees only what is no Service's port.
+  // IPVS handles packets at input priority 99 and output priority -99. Rejections run before it,
+  // because IPVS would let clients time out. The guard runs after it, and so sees only ports that
+  // belong to no Service.
   private static let inputAfterIPVS: Int32 = 101
   private static let outputBeforeIPVS: Int32 = -150
 
   static func layout(_ network: NodeNetwork, mode: ProxyMode) -> NFTLayout {
-    // A reset for a stray packet, which conntrack has left untranslated, would end its connection.
+    // A reset for an invalid packet, which conntrack did not translate, would close its connection.
     let rejectChain = NFTChain(
       "refuse", rules: [[.connection(.invalid), .drop], [.transport(.tcp), .reset], [.reject]])
     let withoutEndpoints: NFTRule = [

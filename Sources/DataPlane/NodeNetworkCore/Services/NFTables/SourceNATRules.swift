@@ -1,21 +1,21 @@
 import Netlink
 
-/// The rules that give a client the node's address wherever the endpoint's answer might otherwise
-/// bypass this node, which has to translate it back. Both back ends need them.
+/// The source NAT rules. They give a client the node's address wherever the endpoint's response
+/// might otherwise bypass this node, which must reverse the translation. Both backends need them.
 ///
-/// They know a Service's connections by what conntrack remembers, so no packet is marked.
+/// They identify Service connections by their conntrack entries, so no packet mark is needed.
 enum SourceNATRules {
-  /// The frontends whose clients keep their addresses.
+  /// The frontends that preserve the client's source address.
   static let preservingSource = NFTSet("keeping-clients", key: FrontendKey.current)
-  /// The other node ports and external addresses. Even pods are hidden there, since they may have
-  /// come from another node.
+  /// All other node ports and external IPs. Even pod traffic is masqueraded, because it may come
+  /// from another node.
   static let masquerading = NFTSet("hiding-clients", key: FrontendKey.current)
-  /// A rule cannot compare two fields. So it notes the pair "source . source" here, and then looks
-  /// "source . destination" up: that finds a pod that was sent to itself.
+  /// Detects hairpin traffic. A rule cannot compare two fields, so it adds "source . source" to
+  /// this set and then looks up "source . destination".
   private static let hairpinPairs = NFTSet(
     "hairpin", key: [.sourceAddress, .destinationAddress], capacity: 65536, isDynamic: true)
 
-  /// The first chain that translates a source has the last word, and most stand at 100.
+  /// The first chain that translates the source wins, and most chains have priority 100.
   static let priority: Int32 = 90
 
   static func layout(_ network: NodeNetwork) -> NFTLayout {

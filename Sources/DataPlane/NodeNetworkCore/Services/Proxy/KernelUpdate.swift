@@ -1,36 +1,37 @@
 public import Base
 public import NetworkModel
 
-/// One piece of work on the kernel. Its parts are carried out in the order of its fields.
+/// One update of the kernel's state. Its parts are applied in the order of the fields.
 public struct KernelUpdate: Sendable {
   public let services: Services
-  /// All nodes, if the routes to them are to be brought up to date.
+  /// All nodes, if the routes to them must be updated.
   public let nodes: [String: NodeRecord]?
-  /// The flows to delete once the rules stand. Sooner, an old rule could bring them back.
+  /// The flows to delete after the rules are written. If they were deleted earlier, an old rule
+  /// could recreate them.
   public let staleFlows: StaleFlows?
   /// The WireGuard public keys of `nodes`.
   public var wireGuardKeys: [String: WireGuardKey] = [:]
-  /// The node's networks, in an order with the whole table.
+  /// The node's networks. Set only in an update with the complete table.
   public var networks: [NodeNetwork] = []
 
   public enum Services: Equatable, Sendable {
-    /// Write these changes, and end the drains that are due.
+    /// Write these changes, and finish the drains that are due.
     case apply([TableChange])
-    /// Read the kernel, and write what differs from this table.
+    /// Read the kernel's state, and write the differences from this table.
     case synchronize([Frontend: VirtualService])
-    /// Do the same only if somebody else may have changed the kernel. Where nothing differs, no
-    /// flow is stale either.
+    /// Like `synchronize`, but only if another program may have changed the kernel. If nothing
+    /// differs, no flow is stale.
     case check([Frontend: VirtualService])
   }
 }
 
 /// The result of a `KernelUpdate` that succeeded.
 public struct KernelOutcome: Hashable, Sendable {
-  /// The number of differences that reading the kernel has shown.
+  /// The number of differences found in the kernel's state.
   public var differences = 0
-  /// Faults that leave the rest working, such as a node to which no route leads.
+  /// Non-fatal problems, such as a node that has no route.
   public var problems: [String] = []
-  /// The time at which the back end has a drain to look at.
+  /// The time at which the backend must next check a draining endpoint.
   public var drainDue: Instant?
 
   public init() {}

@@ -2,21 +2,21 @@ public import Base
 public import EtcdAPI
 public import NetworkModel
 
-/// A value by which a process on a node tells the control plane how it is doing.
+/// The status that a node process reports to the control plane.
 public protocol LeasedReport: Equatable, Sendable {
   var encoded: Bytes { get }
 }
 
 extension ProxyReport: LeasedReport {}
 
-/// Keeps a report in the store, under a lease that ends when the process falls silent.
+/// Keeps a status report in the store, under a lease that expires if the process stops renewing it.
 ///
 ///     no lease --grant--> leased: renew when it is due, write when the report has changed
 ///         ^                  |
-///         +---lease is gone--+
+///         +---lease expired--+
 ///
-/// One call is under way at a time, so that many changes in a row cost two writes. Ask `nextCall`
-/// after each change of `report`, after each answer, and at `nextDue`.
+/// At most one call is in flight, so a burst of changes costs two writes. Call `nextCall` after
+/// each change of `report`, after each response, and at `nextDue`.
 public struct LeasedReporter<Report: LeasedReport>: Sendable {
   public var report: Report
   private let key: Bytes
@@ -25,14 +25,14 @@ public struct LeasedReporter<Report: LeasedReport>: Sendable {
   private var failures = 0
   private var pausedUntil: Instant?
 
-  /// Stopping pods wait for a proxy that has fallen silent until this time is over.
+  /// The lease TTL. Terminating pods wait at most this long for an unresponsive proxy.
   private static var leaseSeconds: Int64 { 10 }
   private static var renewalInterval: Duration { .seconds(leaseSeconds) / 3 }
 
   private struct Lease {
     let id: Int64
     var renewalDue: Instant
-    /// The report that is known to stand under this lease.
+    /// The report that is known to be stored under this lease.
     var written: Report?
   }
 
@@ -47,18 +47,18 @@ public struct LeasedReporter<Report: LeasedReport>: Sendable {
     self.key = key
   }
 
-  /// Tells whether the last call was refused or got no answer.
+  /// Whether the last call was rejected or got no response.
   public var isFailing: Bool { failures > 0 }
 
-  /// The time at which a call is due although nothing changes.
+  /// The time at which a call is due even if the report does not change.
   public var nextDue: Instant? {
     pending == nil ? pausedUntil ?? lease?.renewalDue : nil
   }
 
-  /// The call that withdraws the report, so that no pod waits for a proxy that has ended.
+  /// The call that deletes the report, so that no pod waits for a proxy that has exited.
   public var revokeCall: StoreCall? { lease.map { .leaseRevoke(id: $0.id) } }
 
-  /// Returns the call to make now, if any. Its answer goes to `handle`.
+  /// Returns the call to send now, if any. Pass its response to `handle`.
   public mutating func nextCall(now: Instant) -> StoreCall? {
     guard pending == nil, pausedUntil ?? now <= now else { return nil }
     pausedUntil = nil
@@ -72,7 +72,7 @@ public struct LeasedReporter<Report: LeasedReport>: Sendable {
     }
     guard lease.written != report else { return nil }
     pending = .write(report)
-    // A write that gets no answer may have happened all the same.
+    // A write that gets no response may still have been applied.
     self.lease?.written = nil
     let put = PutRequest(key: key, value: report.encoded, lease: lease.id)
     return .txn(TxnRequest(success: [RequestOp(request: .put(put))]))

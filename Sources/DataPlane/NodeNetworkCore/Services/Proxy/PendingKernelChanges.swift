@@ -1,15 +1,15 @@
-/// The news that the kernel has not been told yet. It holds each frontend at most once.
+/// The changes that have not been written to the kernel yet. Each frontend appears at most once.
 struct PendingKernelChanges: Sendable {
   private(set) var changes: [TableChange] = []
-  /// The frontends to which `StaleFlows` may lead.
+  /// The frontends that may have stale UDP flows.
   private(set) var staleFlowCandidates: Set<Frontend> = []
   var hasNodeChanges = false
-  /// Whether the whole table has to be written, because the networks have changed.
+  /// Whether the complete table must be written, because the networks have changed.
   var needsRebuild = false
   /// The revision of the newest batch.
   var revision: Int64?
   var wantsAcknowledgement = false
-  /// The indices of `changes`.
+  /// The index of each frontend in `changes`.
   private var indices: [Frontend: Int] = [:]
 
   var isEmpty: Bool { changes.isEmpty && revision == nil }
@@ -26,7 +26,7 @@ struct PendingKernelChanges: Sendable {
     }
   }
 
-  /// Takes back the duties of an order that has failed. The whole table is written next, so single
+  /// Requeues the work of a failed update. The complete table is written next, so individual
   /// changes are dropped.
   mutating func requeue(_ failed: PendingKernelChanges) {
     (changes, indices) = ([], [:])

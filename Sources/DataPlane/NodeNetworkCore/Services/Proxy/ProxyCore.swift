@@ -2,14 +2,15 @@ public import Base
 public import EtcdAPI
 public import NetworkModel
 
-/// Decides what a node's proxy writes to the kernel and to the store, and when.
+/// The state machine that decides what a node's proxy writes to the kernel and to the store, and
+/// when.
 ///
-///     unlisted --first batch--> unknown --synchronized--> current: apply changes at once,
-///                                ^   |                       |     check for drift now and then
+///     unlisted --first batch--> unknown --synchronized--> current: apply changes immediately,
+///                                ^   |                       |     check for drift periodically
 ///                                +---+------- failure -------+
 ///
-/// One order is under way at a time, and none is given before the first batch: until then the rules
-/// of an earlier proxy carry the traffic.
+/// At most one update is in flight, and none is sent before the first batch. Until then, the rules
+/// of the previous proxy forward the traffic.
 public struct ProxyCore: Core, Sendable {
   private let configuration: Configuration
   private var table: NodeTable
@@ -19,7 +20,8 @@ public struct ProxyCore: Core, Sendable {
   private var pending = PendingKernelChanges()
   private var inFlight: (news: PendingKernelChanges, findsDrift: Bool)?
   private var drainDue: Instant?
-  /// A stopping pod has to have left both the kernel and the node's ingress, if there is one.
+  /// The revisions applied by the kernel and by the node's ingress, if any. A terminating pod must
+  /// be removed from both.
   private var drained = (kernel: Int64(0), ingress: Int64.max)
   private var reporter: LeasedReporter<ProxyReport>
   private var calls: UInt64 = 0
@@ -34,7 +36,7 @@ public struct ProxyCore: Core, Sendable {
     let mode: ProxyMode
     /// The time between two checks for drift.
     let syncPeriod: Duration
-    /// Without a store, the proxy reports to nobody.
+    /// Whether the proxy has a store. Without one, it reports no status.
     let hasStore: Bool
 
     public init(
@@ -63,9 +65,9 @@ public struct ProxyCore: Core, Sendable {
   }
 
   public enum Effect: Sendable {
-    /// The shell answers with `written` or `writeFailed`.
+    /// Apply the update. The caller responds with `written` or `writeFailed`.
     case write(KernelUpdate)
-    /// The kernel holds everything up to this revision.
+    /// The kernel has all changes up to this revision.
     case revisionApplied(revision: Int64)
     case store(StoreEffect)
     case wake(Instant)
@@ -75,12 +77,12 @@ public struct ProxyCore: Core, Sendable {
 
   private enum KernelState {
     case unlisted
-    /// `wasCurrent` holds for the first attempt after the kernel has refused a change.
+    /// `wasCurrent` is true for the first attempt after the kernel rejected a change.
     case unknown(failures: Int, retry: Instant, wasCurrent: Bool)
     case current(checkDue: Instant)
   }
 
-  /// A store that is away must not hold up the proxy's end: the lease lapses by itself.
+  /// An unavailable store must not delay shutdown, because the lease expires anyway.
   private static let revokeTimeout = Duration.seconds(1)
 
   public init(_ configuration: Configuration, entropy: UInt64) {
@@ -97,7 +99,7 @@ public struct ProxyCore: Core, Sendable {
 
   public var frontendCount: Int { table.rows.count }
 
-  /// The reason why the kernel does not hold the table; nil while it does.
+  /// The reason that the kernel is not in sync with the table, or nil if it is.
   public var notReadyReason: String? {
     switch kernel {
     case .unlisted: "Services have not been loaded yet"
@@ -114,7 +116,8 @@ public struct ProxyCore: Core, Sendable {
       return effects.append(stopDeadline <= now ? .stopped : .wake(stopDeadline))
     }
     if inFlight == nil, let update = nextUpdate(now: now) { effects.append(.write(update)) }
-    // A report without a failure says that the proxy works, so the first waits for an outcome.
+    // A report without a failure means that the proxy works, so wait for the first outcome before
+    // reporting.
     let shouldReport =
       configuration.hasStore && !usesCache && (notReadyReason == nil || report.failure != nil)
     if shouldReport, let call = reporter.nextCall(now: now) { send(call, &effects) }
@@ -160,7 +163,7 @@ public struct ProxyCore: Core, Sendable {
       kernel = .unknown(failures: 0, retry: now, wasCurrent: false)
     } else {
       pending.add(changes)
-      // Other service ranges need other fixed rules and routes.
+      // Different Service CIDRs need different static rules and routes.
       if table.networks != networks { pending.needsRebuild = true }
     }
     for case .node(let name, let record) in batch.changes {
@@ -212,7 +215,8 @@ public struct ProxyCore: Core, Sendable {
       kernel = .unknown(failures: failures + 1, retry: now + delay, wasCurrent: false)
       reporter.report.failure = reason
     } else {
-      // Most likely somebody has removed what the change builds on, which needs no pause.
+      // Another program has probably removed something that the change depends on, so retry
+      // immediately.
       kernel = .unknown(failures: 0, retry: now, wasCurrent: true)
     }
   }
@@ -222,7 +226,7 @@ public struct ProxyCore: Core, Sendable {
     effects.append(.store(.call(StoreCallID(calls), call)))
   }
 
-  // MARK: - Orders
+  // MARK: - Kernel updates
 
   private var updateDue: Instant? {
     switch kernel {
@@ -238,7 +242,7 @@ public struct ProxyCore: Core, Sendable {
       fullUpdate(.synchronize(table.rows), findsDrift: wasCurrent)
     case .current where pending.needsRebuild:
       fullUpdate(.synchronize(table.rows), findsDrift: false)
-    // Changes go first, or a check would take them for drift.
+    // Apply changes first. Otherwise, a check would report them as drift.
     case .current where !pending.isEmpty: incrementalUpdate()
     case .current(let checkDue) where checkDue <= now:
       fullUpdate(.check(table.rows), findsDrift: true)

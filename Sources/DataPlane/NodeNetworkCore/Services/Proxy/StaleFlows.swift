@@ -1,15 +1,16 @@
 public import Base
 
-/// Tells which tracked UDP flows lead where the table no longer does.
+/// Identifies the UDP conntrack entries that no longer match the table.
 ///
-/// Rules see only a flow's first packet, and UDP has no end. So a client that keeps sending would
-/// stay for ever with a removed endpoint, or with none if it began before the Service had one.
+/// Rules see only the first packet of a flow, and UDP flows are never closed. A client that keeps
+/// sending would therefore stay on a removed endpoint forever, or on none if it started before the
+/// Service had one.
 public struct StaleFlows: Sendable {
   let rows: [Frontend: VirtualService]
-  /// The frontends whose changes may have stranded flows. Some may have no row any more.
+  /// The frontends whose changes may have left stale flows. Some may no longer have a row.
   let candidates: Set<Frontend>
-  /// These are set where changes may have gone unseen, as after a restart. All flows are judged
-  /// then.
+  /// Non-empty if changes may have been missed, such as after a restart. All flows are then
+  /// checked.
   let networks: [NodeNetwork]
 
   private static let nodePorts: ClosedRange<UInt16> = 30_000...32_767
@@ -23,7 +24,8 @@ public struct StaleFlows: Sendable {
       return false
     }
     if let row { return !row.backends.contains(responder) }
-    // The Service may have been deleted unseen. Translations by others, such as host ports, stay.
+    // The Service's deletion may have been missed. Keep translations by other programs, such as
+    // host ports.
     let wasNodePort =
       Self.nodePorts.contains(destination.port) && network.clusterRange.contains(responder.address)
     return responder != destination
@@ -32,7 +34,7 @@ public struct StaleFlows: Sendable {
 }
 
 extension TableChange {
-  /// Tells whether a UDP frontend loses an endpoint or gets its first.
+  /// Whether a UDP frontend loses an endpoint or gets its first one.
   var mayLeaveStaleFlows: Bool {
     guard frontend.transport == .udp else { return false }
     let (before, after) = (old?.backends ?? [], new?.backends ?? [])

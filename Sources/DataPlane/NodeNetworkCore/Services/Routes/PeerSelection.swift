@@ -1,27 +1,27 @@
 import Base
 import NetworkModel
 
-/// Another node, to whose pods this one routes.
+/// Another node, to whose pods this node has a route.
 public struct Peer: Equatable, Sendable {
   let name: String
   let address: IPAddress
   let podRange: IPRange
-  /// A tunnel to the node ends at this address, whichever family it carries.
+  /// The address of the node's tunnel endpoint, for traffic of either family.
   let tunnelEndpoint: IPv4Address?
 }
 
-/// Decides which nodes get a route. A node that is set up wrongly loses its own route alone.
+/// Selects the nodes that get a route. A misconfigured node loses only its own route.
 struct PeerSelection {
   private(set) var peers: [Peer] = []
-  /// A sentence for each node that was left out.
+  /// One message for each node that was skipped.
   private(set) var problems: [String] = []
   private let network: NodeNetwork
   private var owners: [IPRange: Peer] = [:]
-  /// For each range that contains an owned one, one of those owners.
+  /// For each range that contains a node's pod range, one such node.
   private var ownersWithin: [IPRange: Peer] = [:]
 
-  /// Where ranges overlap, a node of this host wins, then one that `isRouted` already, and then the
-  /// first by name. So a newcomer never takes the traffic of a node that works.
+  /// If ranges overlap, a node on this host wins, then one for which `isRouted` is true, and then
+  /// the first by name. A new node therefore never takes over the traffic of a working node.
   init(
     among nodes: [String: NodeRecord], network: NodeNetwork, hostAddresses: Set<IPAddress>,
     isRouted: (Peer) -> Bool
@@ -37,7 +37,7 @@ struct PeerSelection {
       let peer = Peer(
         name: name, address: address, podRange: range, tunnelEndpoint: node.addresses.first?.ipv4)
       if hostAddresses.contains(address) {
-        // Its agent routes each of its pods in this very namespace.
+        // Its agent adds a route for each of its pods in this same namespace.
         claimRange(of: peer)
       } else if isRouted(peer) {
         routed.append(peer)
@@ -65,7 +65,7 @@ struct PeerSelection {
       return "its address \(peer.address) is inside \(reserved); start its node agent with a "
         + "different --address"
     }
-    // Nodes of one host may share a range, since they share its table of routes.
+    // Nodes on the same host may share a range, because they share its routing table.
     let overlapping = [ownersWithin[range]] + range.enclosingRanges.map { owners[$0] }
     for case let other? in overlapping where other.address != peer.address {
       return "its pod range \(range) overlaps \(other.podRange) of node \(other.name); start "

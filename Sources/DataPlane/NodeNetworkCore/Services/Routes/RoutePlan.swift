@@ -13,10 +13,11 @@ public import NetworkModel
 /// the tunnel. A response then takes the path of its request, and the underlying network never
 /// sees a pod IP.
 public struct RoutePlan: Sendable {
-  /// These go first, because the kernel might take a new route for one that is to be deleted.
+  /// The entries to delete. They are applied first, because the kernel might confuse a new route
+  /// with one to be deleted.
   public private(set) var deletions: [RoutingEntry] = []
   public private(set) var additions: [Addition] = []
-  /// A sentence for each node that gets no route.
+  /// One message for each node that gets no route.
   public private(set) var problems: [String] = []
   /// The nodes that get a route.
   public private(set) var peers: [Peer] = []
@@ -27,7 +28,7 @@ public struct RoutePlan: Sendable {
 
   public struct Addition: Equatable, Sendable {
     public let entry: RoutingEntry
-    /// The other node that the entry leads to; nil for one that this node cannot do without.
+    /// The node that the entry leads to, or nil for an entry that this node requires.
     public let node: String?
   }
 
@@ -52,10 +53,10 @@ public struct RoutePlan: Sendable {
     }
   }
 
-  /// Any other route to the same range wins against this metric.
+  /// The metric is so high that any other route to the same range takes precedence.
   private static let lastResortMetric: UInt32 = 1 << 29
 
-  /// `nodes` is nil where somebody else routes between the nodes' pods.
+  /// `nodes` is nil if another component routes between the nodes' pods.
   public init(_ network: NodeNetwork, mode: ProxyMode, nodes: [String: NodeRecord]?, host: Host) {
     self.network = network
     self.host = host
@@ -81,7 +82,7 @@ public struct RoutePlan: Sendable {
   }
 
   private mutating func requireServiceRoutes(_ mode: ProxyMode) {
-    // IPv6 takes any other route through `lo` for a dead end.
+    // IPv6 treats any non-local route through `lo` as unreachable.
     if mode == .ipvs || network.family == .v6 {
       for range in network.serviceRanges { requireLocal(range) }
     } else {
@@ -155,7 +156,7 @@ public struct RoutePlan: Sendable {
     return route
   }
 
-  /// With a metric of its own, the route stands behind one that the host's owner has added.
+  /// The nonzero metric gives precedence to a route that the administrator has added.
   private func route(to range: IPRange, linkIndex: UInt32?) -> NetworkRoute {
     var route = NetworkRoute(to: range, linkIndex: linkIndex)
     route.origin = RoutingEntry.mark

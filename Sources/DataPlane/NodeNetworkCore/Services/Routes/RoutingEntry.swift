@@ -1,14 +1,14 @@
 import Base
 public import Netlink
 
-/// One of the things that a proxy keeps in the kernel's tables for routing.
+/// A route, neighbor entry or routing rule that the proxy manages in the kernel.
 public enum RoutingEntry: Hashable, Sendable, CustomStringConvertible {
   case route(NetworkRoute)
   case neighbour(Neighbour)
   case rule(RoutingRule)
 
-  /// Marks what is ours: it is the routes' `proto` and metric, and the number of our table and of
-  /// its rule. It is the letter k.
+  /// Identifies the proxy's entries: the routes' `proto` and metric, and the number of its table
+  /// and rule. It is the ASCII code of k.
   static let mark: UInt8 = 107
 
   /// The priority of the rules that send the cluster's own ranges to the main table.
@@ -20,14 +20,14 @@ public enum RoutingEntry: Hashable, Sendable, CustomStringConvertible {
     return rule.table == NetworkRoute.mainTable && rule.priority == Self.mainRulePriority
   }
 
-  /// Picks ours from all that the kernel has, in the form in which a `RoutePlan` names them.
+  /// Returns the entries that the proxy manages, normalized to the form that `RoutePlan` uses.
   public static func managed(
     routes: [NetworkRoute], rules: [RoutingRule], neighbours: [Neighbour], tunnelIndex: UInt32?
   ) -> [RoutingEntry] {
     var entries = rules.filter { $0.table == mark && $0.priority == mark }.map(Self.rule)
     entries += rules.map(Self.rule).filter(\.isOptional)
     for var route in routes where route.origin == mark {
-      // The kernel has found the gateway's link by itself.
+      // The kernel resolved the gateway's link itself, so the plan does not specify it.
       if route.gateway?.isUnicast == true, !route.isOnLink { route.linkIndex = nil }
       entries.append(.route(route))
     }

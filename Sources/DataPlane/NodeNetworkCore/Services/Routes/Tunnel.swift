@@ -46,8 +46,8 @@ public struct Tunnel: Equatable, Sendable {
     [0x02, RoutingEntry.mark] + IPAddress.v4(address).octets
   }
 
-  /// Returns the next hop that stands for a node. IPv6 refuses a gateway that has a route through
-  /// another device, so it gets an address that exists only within the tunnel.
+  /// Returns the next hop for a node. IPv6 rejects a gateway that has a route through another
+  /// device, so it uses an address that exists only within the tunnel.
   static func gateway(to node: IPv4Address, for family: IPFamily) -> IPAddress {
     family == .v4 ? .v4(node) : .linkLocal(UInt64(node.bits))
   }

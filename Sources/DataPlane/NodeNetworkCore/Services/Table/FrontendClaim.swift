@@ -1,18 +1,18 @@
 import NetworkModel
 import Objects
 
-/// The row that a Service wants at a frontend.
+/// A Service's claim to a frontend, with the row that it would have there.
 ///
-/// The API hands out each cluster address and node port once, but any Service may name any external
-/// address. So several Services can claim one frontend.
+/// The API server allocates each cluster IP and node port only once, but any Service may specify
+/// any external IP. Several Services can therefore claim the same frontend.
 struct FrontendClaim {
   let frontend: Frontend
   let row: VirtualService
   let service: ServiceName
   let creationSeconds: UInt64
 
-  /// An address or port that the API handed out comes first, and then the older Service: a new
-  /// external address never takes traffic from a node port, nor from an earlier Service.
+  /// An allocated address or port wins, and then the older Service. A new external IP therefore
+  /// never takes traffic from a node port or from an older Service.
   func outranks(_ other: FrontendClaim) -> Bool { rank < other.rank }
 
   private var rank: (Int, UInt64, ServiceName) {

@@ -1,11 +1,11 @@
 public import Base
 
-/// The addresses of one family that a node's rules are built around. Only `addedRanges`
-/// changes while a proxy runs.
+/// A node's address and the cluster's CIDRs for one IP family. Only `addedRanges` changes while a
+/// proxy runs.
 public struct NodeNetwork: Equatable, Sendable {
   /// The address at which other nodes reach this one.
   public var nodeAddress: IPAddress
-  /// The addresses of all nodes' pods.
+  /// The CIDR of the pods of all nodes.
   public var clusterRange: IPRange
   public var serviceRange: IPRange
   /// The ranges of additional ServiceCIDRs.
@@ -25,8 +25,8 @@ public struct NodeNetwork: Equatable, Sendable {
     serviceRange.contains(address) || addedRanges.contains { $0.contains(address) }
   }
 
-  /// Returns the network with those of the ranges that belong to it. A range that overlaps the pods
-  /// or this node would cut them off, and is left out.
+  /// Returns the network with the given ranges of its family added. A range that overlaps the pod
+  /// CIDR or this node's address is skipped, because it would make them unreachable.
   public func adding(_ ranges: [IPRange]) -> NodeNetwork {
     var network = self
     network.addedRanges = Set(ranges).sorted().filter {
@@ -36,6 +36,6 @@ public struct NodeNetwork: Equatable, Sendable {
     return network
   }
 
-  /// The tenth service address. The node's own name server listens there, on port 53.
+  /// The tenth address of the Service CIDR. The node's DNS server listens on its port 53.
   public var nameServer: IPAddress { serviceRange.first.advanced(by: 10) }
 }

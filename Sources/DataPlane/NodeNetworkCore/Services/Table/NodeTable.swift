@@ -2,22 +2,24 @@ public import Base
 public import NetworkModel
 import Objects
 
-/// The flat table of one node, kept up to date with the records of `/network/`.
+/// The service table of one node, with one row for each frontend, computed from the records under
+/// `/network/`.
 ///
-///     records --> each Service's claims --> the strongest claim on a frontend is its row
+///     records --> each Service's claims --> the highest-ranked claim on a frontend is its row
 ///
-/// A change costs what the Services that it concerns cost, whatever the table's size. The rows
-/// depend on the records alone, never on the order in which they came.
+/// The cost of a change depends only on the affected Services, not on the table size. The rows
+/// depend only on the records, not on the order in which they arrived.
 public struct NodeTable: Sendable {
   public private(set) var rows: [Frontend: VirtualService] = [:]
 
   /// Receives the name of the Service whose rows are being computed.
   let crashContext = CrashContext()
-  /// There is one for each of the node's families.
+  /// The node's topology for each of its IP families.
   private var topologies: [NodeTopology]
   private let node: String
   private var services: [ServiceName: Entry] = [:]
-  /// Weaker claims are kept too, so that the next one takes over when the strongest goes.
+  /// The claims by frontend. Losing claims are kept, so that the next one takes over when the
+  /// winner is removed.
   private var claims: [Frontend: [FrontendClaim]] = [:]
   private var servicesWithNodePorts: Set<ServiceName> = []
   /// The Services whose rows depend on where their endpoints run.
@@ -52,9 +54,10 @@ public struct NodeTable: Sendable {
     }
   }
 
-  /// Takes in changed records, and returns the rows that differ afterwards, each once.
+  /// Applies changed records, and returns the rows that changed, each at most once.
   public mutating func apply(_ changes: [NetworkChange]) -> [TableChange] {
-    // The first batch is the whole list, and a dictionary that grows hashes all its keys again.
+    // The first batch is the full list. Reserve capacity, because a growing dictionary rehashes all
+    // its keys.
     if services.isEmpty {
       let expected = changes.count / 2
       services.reserveCapacity(expected)
@@ -89,7 +92,7 @@ public struct NodeTable: Sendable {
     return refresh()
   }
 
-  // MARK: - Noting changes
+  // MARK: - Tracking changes
 
   private mutating func edit(_ name: ServiceName, _ change: (inout Entry) -> Void) {
     func update(_ entry: inout Entry) -> Bool {
@@ -113,7 +116,7 @@ public struct NodeTable: Sendable {
     if isLocal || record.distribution != .anywhere { servicesByTopology.insert(name) }
   }
 
-  // MARK: - Making rows
+  // MARK: - Computing rows
 
   private mutating func refresh() -> [TableChange] {
     var touched: [Frontend] = []

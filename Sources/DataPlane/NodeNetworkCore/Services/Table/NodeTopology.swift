@@ -2,8 +2,8 @@ import Base
 import NetworkModel
 import Objects
 
-/// The facts of a node that decide where it serves a Service, and to which endpoints it sends. It
-/// sees the addresses of one family.
+/// The properties of a node that determine on which addresses it serves a Service, and which
+/// endpoints it selects, for one IP family.
 ///
 /// The rules are those of "Virtual IPs and Service Proxies" in Kubernetes' reference.
 struct NodeTopology {
@@ -11,7 +11,8 @@ struct NodeTopology {
   private let node: String
   private(set) var network: NodeNetwork
   private var zone: String?
-  /// Other nodes at this one's address share its network and its proxy, so their pods are local.
+  /// Other nodes with the same address. They share this node's network and proxy, so their pods are
+  /// local.
   private var colocatedNodes: Set<String> = []
 
   init(node: String, network: NodeNetwork) {
@@ -19,7 +20,8 @@ struct NodeTopology {
     self.network = network
   }
 
-  /// Takes in the record of a node, and tells whether that changes which endpoints are near.
+  /// Applies a node's record, and returns whether it changes which endpoints are local or in the
+  /// same zone.
   mutating func update(_ record: NodeRecord?, ofNode name: String) -> Bool {
     if name == node { return exchange(&zone, with: record?.zone) != record?.zone }
     if record?.addresses.contains(network.nodeAddress) == true {
@@ -34,7 +36,7 @@ struct NodeTopology {
     return exchange(&network, with: next) != next
   }
 
-  /// Takes in all addresses of the host, and tells whether those of this family have changed.
+  /// Sets the host's addresses, and returns whether those of this family have changed.
   mutating func update(hostAddresses all: Set<IPAddress>) -> Bool {
     let addresses = all.filter { $0.family == network.family }.sorted()
     return exchange(&hostAddresses, with: addresses) != addresses
@@ -47,8 +49,8 @@ struct NodeTopology {
   /// Each source range is an nftables set, and the kernel creates sets in quadratic time.
   static let sourceRangesMax = 5_000
 
-  /// Returns the rows that a Service wants on this node. Rows beyond the limits are left out, and
-  /// `isTruncated` is set.
+  /// Returns a Service's claims on this node. Rows beyond the limits are omitted, and `isTruncated`
+  /// is set.
   func claims(
     of name: ServiceName, _ service: ServiceRecord, slices: [String: EndpointsRecord],
     isTruncated: inout Bool
@@ -97,17 +99,18 @@ struct NodeTopology {
     let address = frontend.endpoint.address
     switch row.kind {
     case .clusterIP:
-      // The node's own name server answers there, unless a user has put another in its place.
+      // The node's DNS server listens on this address, unless a user has replaced it with another
+      // Service.
       let isNameServer = frontend.endpoint == IPEndpoint(network.nameServer, port: 53)
       return network.isServiceAddress(address) && !(isNameServer && row.backends.isEmpty)
     case .nodePort: return isUsableAddress(address)
-    // Otherwise whoever may make a Service could intercept the traffic to a pod.
+    // Otherwise, anyone who can create a Service could intercept a pod's traffic.
     case .externalIP: return isUsableAddress(address) && !network.clusterRange.contains(address)
     }
   }
 
-  /// Tells whether an address can be one machine's or one pod's. The API lets some others pass,
-  /// such as multicast addresses, which IPVS refuses: they must not hold up the whole table.
+  /// Returns whether an address can belong to a host or a pod. The API accepts some others, such as
+  /// multicast addresses. IPVS rejects those, which must not block the entire table.
   private func isUsableAddress(_ address: IPAddress) -> Bool {
     address.family == network.family && address.isUnicast
       && !network.isServiceAddress(address)
@@ -115,17 +118,17 @@ struct NodeTopology {
 
   // MARK: - Backends
 
-  /// An endpoint that has the port in question.
+  /// An endpoint that has the requested port.
   private struct Candidate {
     let backend: IPEndpoint
     let isReady: Bool
     let group: String?
-    /// Each of these is nil if the slice does not say where the endpoint is.
+    /// Each of these is nil if the slice does not specify the endpoint's location.
     let isOnNode: Bool?
     let isInZone: Bool?
   }
 
-  /// The result is sorted by address, so the dictionary's order does not reach a row.
+  /// The result is sorted by address, so that rows do not depend on dictionary order.
   private func candidates(for port: NamedPort, in slices: [String: EndpointsRecord]) -> [Candidate]
   {
     var candidates: [Candidate] = []
@@ -155,8 +158,8 @@ struct NodeTopology {
     var row = row(kind, of: service, among: candidates, by: policy)
     row.sourceRanges = clients
     guard kind == .externalIP, row.backends.isEmpty, !candidates.isEmpty else { return row }
-    // The local policy is for clients outside, whom a balancer leads to another node. Pods and the
-    // host have no such way round, so they get any endpoint, as with kube-proxy.
+    // The Local policy is for external clients, which a load balancer sends to another node. Pods
+    // and the host have no such alternative, so they get any endpoint, as with kube-proxy.
     row = self.row(kind, of: service, among: candidates, by: .cluster)
     row.sourceRanges = internalRanges(among: clients ?? [IPRange(all: network.family)])
     return row
@@ -184,7 +187,7 @@ struct NodeTopology {
       kind, backends: [], affinitySeconds: service.affinitySeconds,
       keepsClientAddress: kind != .clusterIP && policy == .local)
     if let weights = service.weights {
-      // Nearness counts within each group, so that it cannot change the groups' shares.
+      // Apply traffic distribution within each group, so that it cannot change the groups' shares.
       let groups = Dictionary(grouping: selected, by: \.group)
       row.weights = weights.spread(
         over: groups.mapValues { Set(Self.nearest($0, by: distribution).map(\.backend)) })
@@ -198,7 +201,7 @@ struct NodeTopology {
   private static func backends(of selected: [Candidate]) -> [IPEndpoint] {
     var backends: [IPEndpoint] = []
     backends.reserveCapacity(selected.count)
-    // An endpoint on its way from one slice to another is in both for a moment.
+    // An endpoint that moves between slices is briefly in both.
     for candidate in selected where candidate.backend != backends.last {
       backends.append(candidate.backend)
     }
@@ -208,7 +211,8 @@ struct NodeTopology {
   private static func nearest(
     _ ready: [Candidate], by distribution: ServiceRecord.TrafficDistribution
   ) -> [Candidate] {
-    // No node would prefer an endpoint of unknown place, so such a one switches the preference off.
+    // No node would prefer an endpoint with an unknown location, so such an endpoint disables the
+    // preference.
     func preferring(_ isNear: (Candidate) -> Bool?) -> [Candidate]? {
       let near = ready.filter { isNear($0) == true }
       return near.isEmpty || ready.contains { isNear($0) == nil } ? nil : near

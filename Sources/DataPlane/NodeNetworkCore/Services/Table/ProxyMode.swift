@@ -1,4 +1,4 @@
-/// The part of the kernel that carries a node's traffic to Services.
+/// The kernel mechanism that forwards a node's Service traffic.
 public enum ProxyMode: String, CaseIterable, Sendable {
   case ipvs
   case nftables

@@ -1,23 +1,23 @@
 public import Base
 public import NetworkModel
 
-/// Turns the weights of groups into weights of endpoints, for nftables, IPVS and haproxy alike.
+/// Converts group weights into endpoint weights, for nftables, IPVS and haproxy.
 extension TrafficWeights {
-  /// haproxy takes no greater weight.
+  /// The maximum weight that haproxy accepts.
   private static let endpointWeightMax = 256
-  /// With this weight on average, rounding makes the endpoints of a group differ by little.
+  /// The target average weight. It keeps rounding differences within a group small.
   private static let averageWeight = 20
 
   private struct Share {
     let endpoints: [IPEndpoint]
-    /// The part of all new connections, above 0 and up to 1.
+    /// The fraction of all new connections, greater than 0 and at most 1.
     let fraction: Double
   }
 
-  /// Returns a weight of 1...256 for each endpoint that is to get new connections.
+  /// Returns a weight of 1...256 for each endpoint that should get new connections.
   ///
-  /// The share of a group without endpoints goes to the others. Groups of weight 0 are the last
-  /// resort, since any answer is better than none.
+  /// The share of a group without endpoints goes to the other groups. Groups of weight 0 are used
+  /// only as a last resort, because any response is better than none.
   public func spread(over groups: [String?: Set<IPEndpoint>]) -> [IPEndpoint: Int] {
     let shares = shares(of: groups)
     guard shares.count > 1 else {
@@ -36,7 +36,8 @@ extension TrafficWeights {
     return weights
   }
 
-  /// Endpoints of no listed group, such as another Deployment's, keep the share of their number.
+  /// Endpoints in no listed group, such as another Deployment's, get a share proportional to their
+  /// count.
   private func shares(of groups: [String?: Set<IPEndpoint>]) -> [Share] {
     let listed = byGroup.sorted(by: <).compactMap { group, weight in
       let endpoints = groups[group]?.sorted() ?? []
@@ -52,7 +53,7 @@ extension TrafficWeights {
     return others.isEmpty ? shares : shares + [rest]
   }
 
-  /// A multiple of 100 makes whole percentages exact, and lets Services share nftables' rules.
+  /// A multiple of 100 makes integer percentages exact, and lets Services share nftables rules.
   private static func totalWeight(of shares: [Share]) -> Int {
     let count = shares.reduce(0) { $0 + $1.endpoints.count }
     let heaviest = shares.map { $0.fraction / Double($0.endpoints.count) }.max() ?? 1

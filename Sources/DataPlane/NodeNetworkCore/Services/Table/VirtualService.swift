@@ -19,32 +19,33 @@ public struct Frontend: Hashable, Comparable, Sendable, CustomStringConvertible 
   }
 }
 
-/// One row of a node's flat table: it says where the traffic to a `Frontend` goes.
+/// One row of a node's service table, which specifies where the traffic to a `Frontend` goes.
 ///
-/// Readiness, traffic policies and topology have been applied, so the plans for IPVS and for
-/// nftables know nothing of them.
+/// Readiness, traffic policies and topology are already applied, so the IPVS and nftables plans do
+/// not handle them.
 public struct VirtualService: Equatable, Sendable {
   public enum Kind: Hashable, Sendable {
-    /// The address lies in the service range.
+    /// The address is in the Service CIDR.
     case clusterIP
-    /// The address is one of the host's own. A node port has a row for each of them.
+    /// The address belongs to the host. A node port has one row for each host address.
     case nodePort
-    /// The address is any that is routed to this node. Its other ports must stay as they are.
+    /// Any address that is routed to this node. Its other ports must not be affected.
     case externalIP
   }
 
   public var kind: Kind
-  /// The endpoints that get new connections, sorted and each once. Without any, new connections
-  /// are refused at once. An endpoint that leaves this list keeps its open TCP connections.
+  /// The endpoints that get new connections, sorted and unique. If there are none, new connections
+  /// are rejected immediately. A removed endpoint keeps its open TCP connections.
   public var backends: [IPEndpoint]
   /// Each backend's weight, 1...256. It is empty if the Service has no weights.
   public var weights: [IPEndpoint: Int] = [:]
-  /// The time for which a client stays with its endpoint, 1...86,400; nil without affinity.
+  /// The session affinity timeout, 1...86,400 seconds, or nil without affinity.
   public var affinitySeconds: UInt32?
-  /// Tells whether endpoints see the address of a client outside the cluster, as with
-  /// `externalTrafficPolicy: Local`. Otherwise they see the node's.
+  /// Whether endpoints see the address of an external client, as with `externalTrafficPolicy:
+  /// Local`. Otherwise they see the node's address.
   public var keepsClientAddress: Bool
-  /// New connections from anywhere else are dropped. Nil lets every client in.
+  /// The allowed client ranges. New connections from other addresses are dropped. Nil allows all
+  /// clients.
   public var sourceRanges: [IPRange]?
 
   public init(
@@ -60,7 +61,7 @@ public struct VirtualService: Equatable, Sendable {
   func weight(of backend: IPEndpoint) -> Int { weights[backend] ?? 1 }
 }
 
-/// A row of the flat table that was added (`old` is nil), changed or removed (`new` is nil).
+/// A row of the service table that was added (`old` is nil), changed or removed (`new` is nil).
 public struct TableChange: Equatable, Sendable {
   public var frontend: Frontend
   public var old: VirtualService?
