@@ -39,7 +39,7 @@ struct ACMESession {
   private static let timeout = Duration.seconds(30)
   private static let nonceRetriesMax = 20
 
-  /// Creates the account, or finds the one that has the key.
+  /// Creates the account, or finds the existing account for the key.
   init(server: String, email: String?, key: ACMEKey, http: ExternalHTTPClient) async throws {
     (self.http, self.key) = (http, key)
     let response = try await get(server)

@@ -45,7 +45,7 @@ public struct CertificateIssuer: Sendable {
       }
     }
     Task(executorPreference: client.loop) {
-      // The nodes need the thumbprint before the first order, which tries again if this fails.
+      // The nodes need the thumbprint before the first order. If this fails, that order retries it.
       do { _ = try await accountKey() } catch {
         logger.warn("cannot load the account key", ["error": "\(error)"])
       }

@@ -61,8 +61,8 @@ public struct OrderState: Equatable, Sendable {
 
   func applies(to order: CertificateOrder) -> Bool { scope == order.scope }
 
-  /// Whether the add-on must reach the challenge itself before the CA is asked again. The CA is
-  /// still asked rarely, because many hosts cannot connect to their own public address.
+  /// Whether the add-on must reach the challenge itself before it contacts the CA again. The CA is
+  /// still contacted occasionally, because many hosts cannot connect to their own public address.
   public func requiresSelfCheck(at now: WallTime) -> Bool {
     validationFailures >= 2 && now < Self.time(lastAttempt, plus: max(delaySeconds, 3600))
   }
@@ -94,7 +94,7 @@ public struct OrderState: Equatable, Sendable {
     WallTime(milliseconds: start.milliseconds + 1000 * seconds)
   }
 
-  // MARK: - In the account's Secret
+  // MARK: - Persistence in the account's Secret
 
   public var write: APIWrite {
     func number(_ value: some BinaryInteger) -> JSONValue { .number(JSONNumber(Int64(value))) }
@@ -122,7 +122,8 @@ public struct OrderState: Equatable, Sendable {
       ["data": .object(JSONObject([.init(name: field(for: secret), value: value)]))])
   }
 
-  /// The name of a Secret may be too long for a key.
+  /// Returns the data key for the state. It uses a checksum, because a Secret's name may be too
+  /// long for a key.
   private static func field(for secret: ObjectKey) -> String {
     "order.\(secret.namespace)." + String(CRC32C.checksum(Bytes(secret.name)), radix: 16)
   }

@@ -6,26 +6,28 @@ public import KubeClientCore
 /// To add one, define it in a file of the directory `DiscoveryCatalog` and list it in `AddOn.all`.
 public struct AddOn: Sendable {
   public let name: String
-  /// The version is raised whenever the bundle changes, so that users see what is out of date.
+  /// The bundle version. It is incremented whenever the bundle changes, so that users can see
+  /// outdated add-ons.
   public let version: Int
   public let summary: String
   public var settings: [AddOnSetting] = []
-  /// These programs of the host are packed into the add-on's image, together with Keelson itself.
+  /// The host programs that are packed into the add-on's image, together with Keelson itself.
   public var packedPrograms: [PackedProgram] = []
-  /// The add-on's process listens at this port, or at a free one if this one is taken.
+  /// The port that the add-on's process listens on. If it is in use, a free port is chosen.
   public var preferredPort: UInt16?
-  /// These add-ons are enabled first, and cannot be disabled before this one.
+  /// The add-ons that are enabled first, and cannot be disabled before this add-on.
   public var prerequisites: [AddOn] = []
   public var cleanup: Cleanup?
-  /// Says what the add-on consists of in one cluster.
+  /// Builds the add-on's bundle for a cluster.
   public let bundle: @Sendable (AddOnContext) -> AddOnBundle
 
-  /// Undoes what the add-on's process has written into the user's objects, once it has ended.
+  /// Reverts the changes that the add-on's process made to user objects, after the process has
+  /// exited.
   public struct Cleanup: Sendable {
     public let collections: [FollowedCollection]
     public let writes: @Sendable (ControllerCache) -> [APIWrite]
 
-    /// Deletes the objects that the add-on has made in users' namespaces.
+    /// Deletes the objects that the add-on created in user namespaces.
     static func deleting(_ collection: FollowedCollection) -> Cleanup {
       Cleanup(collections: [collection]) {
         $0.objects(of: collection).compactMap(ObjectAddress.init).map(APIWrite.delete)
@@ -33,7 +35,7 @@ public struct AddOn: Sendable {
     }
   }
 
-  /// A program of the host, and the Debian package that has it.
+  /// A host program and the Debian package that provides it.
   public struct PackedProgram: Sendable {
     public let name: String
     public let package: String
@@ -43,7 +45,7 @@ public struct AddOn: Sendable {
     .acme, .gateway, .marathon, .monitoring, .offers, .pipelines, .registry, .rollouts,
   ]
 
-  /// Every object that an add-on has made carries this label, with the add-on's name as its value.
+  /// The label on every object that an add-on creates. Its value is the add-on's name.
   public static let label = "keelson.dev/addon"
 
   /// Returns the add-on with this name, or throws if the catalog has no such add-on.
@@ -69,6 +71,6 @@ public struct AddOn: Sendable {
     }
   }
 
-  /// Returns the user that the API sees when the process of the named add-on calls it.
+  /// Returns the API user name of the named add-on's process.
   public static func user(of name: String) -> String { "keelson:addon:\(name)" }
 }

@@ -1,32 +1,35 @@
 public import JSON
 public import KubeClientCore
 
-/// Everything that an add-on puts into a cluster and onto the host that enables it.
+/// Everything that an add-on installs in a cluster and on the host that enables it.
 public struct AddOnBundle: Sendable {
-  /// The objects are applied in this order and removed in the opposite one. Each object of a
-  /// namespaced kind names its namespace.
+  /// The objects to apply, in order. They are deleted in reverse order. Each namespaced object
+  /// specifies its namespace.
   public var objects: [JSONValue]
   public var process: AddOnProcess?
-  /// The cluster's CA certifies a server of the add-on for these host names and IPv4 addresses.
+  /// The host names and IPv4 addresses of the add-on's serving certificate, which the cluster's CA
+  /// issues.
   public var serverNames: [String] = []
   /// The Service that must accept connections before the add-on can be used.
   public var service: (address: ObjectAddress, port: Int)?
-  /// These texts are written into the add-on's folder, by file name, for its owner alone.
+  /// The contents of the files to write to the add-on's directory, by file name. Only their owner
+  /// can access them.
   public var files: [String: String] = [:]
-  /// These lines tell the user how to begin, once the add-on is healthy.
+  /// The getting-started hints that are printed when the add-on is healthy.
   public var hints: [String] = []
 }
 
 /// A process of an add-on, which the host's supervisor keeps running.
 public struct AddOnProcess: Hashable, Sendable {
-  /// The command line behind `keelson`.
+  /// The arguments of the `keelson` command.
   public let arguments: [String]
-  /// The process is healthy while a GET of this path of the API answers 200. Without one it is
-  /// healthy while it runs.
+  /// The API path for health checks. The process is healthy while a GET returns 200 or, if this is
+  /// nil, while it runs.
   public var healthPath: String?
-  /// On its own host the process is healthy only while a GET of this URL answers 200. The
-  /// cluster's CA has certified that server.
+  /// The URL for health checks from the process's own host, where a GET must return 200. The
+  /// cluster's CA issues that server's certificate.
   public var healthURL: String?
-  /// The process gets a certificate that the store's members accept, and that has no role there.
+  /// Whether the process gets a client certificate that the store's members accept. It has no role
+  /// in the store.
   public var needsStoreCertificate = false
 }

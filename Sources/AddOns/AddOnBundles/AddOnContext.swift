@@ -1,44 +1,44 @@
-/// The facts about a cluster and the enabling host on which an add-on's bundle may depend.
+/// The information about a cluster and the enabling host on which an add-on's bundle may depend.
 public struct AddOnContext: Sendable {
-  /// The cluster's folder on this host.
+  /// The cluster's directory on this host.
   public var clusterDirectory = ""
-  /// This folder has the bundle's files, and the cluster's CA as `ca.crt`.
+  /// The directory that contains the bundle's files and the cluster's CA certificate, `ca.crt`.
   public var directory = ""
-  /// The process keeps its data here. The folder stays until the user purges the add-on.
+  /// The process's data directory. It is retained until the user purges the add-on.
   public var dataDirectory = ""
-  /// The process reaches the API by this file, as the user `AddOn.user(of:)`.
+  /// The path of the process's kubeconfig, which authenticates as `AddOn.user(of:)`.
   public var kubeconfig = ""
-  /// This folder has the API's `ca.crt` and, as far as the bundle needs them, `store-ca.crt` and
-  /// the `.crt` and `.key` of `api`, `store` and `serving`. All are replaced in time.
+  /// The directory that contains the API's `ca.crt` and, if the bundle needs them, `store-ca.crt`
+  /// and the `.crt` and `.key` of `api`, `store` and `serving`. All are renewed before they expire.
   public var certificateDirectory = ""
-  /// Pods and API servers reach this host at this address. It is nil without a pod network.
+  /// The address at which pods and API servers reach this host, or nil without a pod network.
   public var hostAddress: String?
   /// The port that was chosen for `AddOn.preferredPort`, or 0.
   public var port: UInt16 = 0
-  /// The nodes of this host. Only they have the add-on's image and folders.
+  /// The nodes of this host. Only they have the add-on's image and directories.
   public var nodes: [String] = []
   public var image = Image()
   public var components = Components()
-  /// A random text that stays the same until the add-on is disabled.
+  /// A random password that does not change until the add-on is disabled.
   public var password = ""
-  /// Every setting of the add-on has a valid value here.
+  /// The validated value of every setting of the add-on.
   public var settings: [String: String] = [:]
 
-  /// The image that was made of `AddOn.packedPrograms`.
+  /// The image that was built from `AddOn.packedPrograms`.
   public struct Image: Sendable {
     public var name = ""
     public var digest = ""
-    /// The name of Keelson's own program within the image.
+    /// The name of the Keelson executable in the image.
     public var keelson = ""
   }
 
-  /// The addresses of the cluster's components, spelled for the flags of `keelson monitor`.
+  /// The addresses of the cluster's components, formatted for the flags of `keelson monitor`.
   public struct Components: Sendable {
-    /// This host reaches these pages of metrics by itself.
+    /// The metrics endpoints that this host scrapes directly.
     public var targets: [String] = []
-    /// The agents relay these pages.
+    /// The metrics endpoints that are scraped through the node agents.
     public var nodeTargets: [String] = []
-    /// Pods and API servers call from these ranges.
+    /// The source address ranges of pods and API servers.
     public var clientRanges: [String] = []
 
     public init() {}

@@ -1,8 +1,8 @@
 public import Base
 import JSON
 
-/// A host's memory of an add-on that was enabled there: `D/addons/NAME/addon.json`. With it the
-/// host starts the process and renews the certificates without asking the cluster.
+/// The host's record of an add-on that was enabled on it: `D/addons/NAME/addon.json`. It lets the
+/// host start the process and renew the certificates without contacting the cluster.
 public struct AddOnInstallation: Hashable, Sendable {
   /// The settings that the user has chosen.
   public var choices: [String: String] = [:]
@@ -16,7 +16,7 @@ public struct AddOnInstallation: Hashable, Sendable {
     self.password = password
   }
 
-  /// Reads the text of a file, and throws if it is not one that `encoded` gives.
+  /// Decodes a file's contents. Throws unless they have the format of `encoded`.
   public init(decoding text: Bytes, file: String) throws(AddOnError) {
     let fields = try JSONValue(record: text, format: Self.format, at: file)
     guard let port = fields["port"]?.int64.flatMap({ UInt16(exactly: $0) }),

@@ -3,12 +3,12 @@ public struct AddOnListing: Sendable {
   public private(set) var overview = [["NAME", "VERSION", "STATE", "HEALTH", "SUMMARY"]]
   public private(set) var settings = [["SETTING", "VALUE", "MEANS"]]
   public private(set) var notes: [String] = []
-  /// No add-on is unhealthy, or half enabled or disabled.
+  /// Whether no add-on is unhealthy, partly enabled or partly disabled.
   public private(set) var isHealthy = true
 
   public init() {}
 
-  /// Adds an add-on. `failure` says what is wrong with an enabled one.
+  /// Adds an add-on. `failure` describes why an enabled add-on is unhealthy.
   public mutating func add(_ addOn: AddOn, record: AddOnRecord?, failure: String?) {
     let state = record?.state ?? .disabled
     let health = state != .enabled ? "-" : failure == nil ? "healthy" : "unhealthy"

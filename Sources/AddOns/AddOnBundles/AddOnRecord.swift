@@ -2,23 +2,24 @@ import Base
 public import JSON
 public import KubeClientCore
 
-/// The cluster's memory of an add-on, which is a ConfigMap in `kube-system`.
+/// The cluster's record of an add-on, stored as a ConfigMap in `kube-system`.
 ///
-/// An object is listed here before it is made, and the record goes last. So whoever comes after an
-/// interruption finds all that is left.
+/// Each object is listed here before it is created, and the record is deleted last. A command that
+/// runs after an interruption therefore finds all remaining objects.
 ///
-///     (none) -> enabling -> enabled -> disabling -> (none), or disabled if something is kept
+///     (none) -> enabling -> enabled -> disabling -> (none), or disabled if data is retained
 public struct AddOnRecord: Hashable, Sendable {
   public let name: String
   public var version: Int
   public var state = State.enabling
-  /// The host that has the add-on's process, image and folder. It is empty on a single host.
+  /// The host that has the add-on's process, image and directory. It is empty in a single-host
+  /// cluster.
   public var host: String
   /// The settings that the user has chosen.
   public var choices: [String: String] = [:]
-  /// The objects that the add-on may have made, in the order of their making.
+  /// The objects that the add-on may have created, in creation order.
   public var objects: [ObjectAddress] = []
-  /// A GET of this path of the API answers 200 while the add-on's process is healthy.
+  /// The API path for which a GET returns 200 while the add-on's process is healthy.
   public var healthPath: String?
 
   public enum State: String, Sendable { case enabling, enabled, disabling, disabled }
@@ -31,7 +32,7 @@ public struct AddOnRecord: Hashable, Sendable {
     self.host = host
   }
 
-  /// Reads the record of the named add-on, and throws if the ConfigMap is something else.
+  /// Decodes the record of the named add-on. Throws if the ConfigMap is not a valid record.
   public init(_ name: String, configMap: JSONValue) throws(AddOnError) {
     let location = Self.address(of: name).description
     let text = Bytes(configMap["data"]?["record"]?.string ?? "")

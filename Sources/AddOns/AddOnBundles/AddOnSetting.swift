@@ -7,7 +7,7 @@ public struct AddOnSetting: Sendable {
   public let help: String
   let format: Format
 
-  /// The values that a setting takes.
+  /// The valid values of a setting.
   struct Format: Sendable {
     /// Completes the sentence "The value must be ...".
     let description: String
@@ -22,7 +22,7 @@ public struct AddOnSetting: Sendable {
         && (1..<1_000_000).contains(Int(text.dropLast(2)) ?? 0)
     }
 
-    /// Returns a format that takes this word too.
+    /// Returns a format that also accepts `word`.
     func or(_ word: String) -> Format {
       Format(description: "\(description), or \(word)") { $0 == word || accepts($0) }
     }
@@ -30,8 +30,9 @@ public struct AddOnSetting: Sendable {
 }
 
 extension AddOn {
-  /// Returns the user's choices after `assignments`, each of which is `KEY=VALUE`. An empty value
-  /// goes back to the default. Earlier choices that this version does not take are dropped.
+  /// Returns the user's settings after applying `assignments`, each of which is `KEY=VALUE`. An
+  /// empty value restores the default. Earlier settings that are invalid in this version are
+  /// dropped.
   public func choices(
     after assignments: [String], earlier: [String: String]
   ) throws(AddOnError) -> [String: String] {
@@ -51,7 +52,7 @@ extension AddOn {
     return choices
   }
 
-  /// Completes the user's choices with the defaults.
+  /// Returns the user's settings, with defaults for the unset ones.
   public func values(with choices: [String: String]) -> [String: String] {
     Dictionary(
       uniqueKeysWithValues: settings.map { ($0.name, choices[$0.name] ?? $0.defaultValue) })

@@ -1,19 +1,20 @@
 public import JSON
 public import KubeClientCore
 
-/// The changes that lead from the objects of a cluster to those of a bundle.
+/// The changes that make a cluster's objects match an add-on's bundle.
 public struct EnablingPlan: Sendable {
-  /// These objects are applied in order. They carry the add-on's label.
+  /// The objects to apply, in order. They have the add-on's label.
   public private(set) var applied: [(address: ObjectAddress, object: JSONValue)] = []
-  /// Somebody else has made these namespaces and definitions, which are used as they are.
+  /// The existing namespaces and definitions that the add-on did not create. They are used
+  /// unchanged.
   public private(set) var reused: [ObjectAddress] = []
-  /// An earlier version or other settings had these objects, and the bundle has them no more.
+  /// The objects of an earlier version or of earlier settings that are no longer in the bundle.
   public let pruned: [ObjectAddress]
   fileprivate let version: Int
   fileprivate let healthPath: String?
 
-  /// `live` has those of the bundle's objects that exist. Throws if one of them is in the way, or
-  /// if the record is that of a newer version.
+  /// `live` contains the bundle's objects that already exist. Throws if any of them conflicts, or
+  /// if the record is from a newer version.
   public init(
     _ addOn: AddOn, bundle: AddOnBundle, record: AddOnRecord, live: [ObjectAddress: JSONValue]
   ) throws(AddOnError) {
@@ -42,7 +43,8 @@ public struct EnablingPlan: Sendable {
 }
 
 extension AddOnRecord {
-  /// Notes that a plan is about to be carried out, so that both old and new objects may exist.
+  /// Records that a plan is about to be executed. Both old and new objects may exist during
+  /// execution.
   public mutating func begin(_ plan: EnablingPlan, on host: String) {
     self.host = host
     state = .enabling
@@ -50,8 +52,8 @@ extension AddOnRecord {
     objects = plan.pruned + plan.applied.map(\.address)
   }
 
-  /// Notes that a plan was carried out, though the objects in `retained` could not be pruned. Choices
-  /// are remembered only now, when the API has accepted what follows from them.
+  /// Records that a plan was executed, except that the objects in `retained` could not be pruned.
+  /// The settings are stored only now, after the API has accepted the resulting objects.
   public mutating func finish(
     _ plan: EnablingPlan, keeping retained: [ObjectAddress], choices: [String: String]
   ) {

@@ -2,7 +2,7 @@ import Base
 import JSON
 
 extension JSONValue {
-  /// Parses a record that has to be of this format. `location` names it in the error.
+  /// Parses a record and checks its format. `location` identifies the record in the error.
   init(record text: Bytes, format: JSONValue, at location: String) throws(AddOnError) {
     do {
       try self.init(parsing: text)
@@ -16,7 +16,7 @@ extension JSONValue {
     self = .object(JSONObject(texts.sorted(by: <).map { .init(name: $0, value: .string($1)) }))
   }
 
-  /// The members of an object whose values are texts.
+  /// The members of a JSON object that have string values.
   var stringMap: [String: String] {
     (object?.members ?? []).reduce(into: [:]) { $0[$1.name] = $1.value.string }
   }

@@ -2,8 +2,8 @@ public import JSON
 public import KubeClientCore
 
 extension ObjectAddress {
-  /// Says why the object at this address does not do its work, or returns nil if it does.
-  /// `object` is nil where it does not exist.
+  /// Returns why the object at this address is unhealthy, or nil if it is healthy. `object` is nil
+  /// if it does not exist.
   public func unhealthyReason(of object: JSONValue?) -> String? {
     guard let object else { return "\(self) is missing" }
     guard object["metadata"]?["deletionTimestamp"]?.string == nil else {
@@ -30,7 +30,7 @@ extension ObjectAddress {
 }
 
 extension JSONValue {
-  /// Says what holds this pod up, or returns nil if its status names nothing.
+  /// The reason why this pod is not ready, or nil if its status has none.
   public var podWaitingReason: String? {
     let containers = self["status"]?["containerStatuses"]?.array ?? []
     let conditions = self["status"]?["conditions"]?.array ?? []

@@ -6,13 +6,13 @@ extension JSONValue {
     JSONMergePatch.apply(["metadata": ["labels": [AddOn.label: .string(addOn)]]], to: self)
   }
 
-  /// Tells whether the named add-on has made this object.
+  /// Whether the named add-on created this object.
   public func belongs(to addOn: String) -> Bool {
     self["metadata"]?["labels"]?[AddOn.label]?.string == addOn
   }
 
-  /// Tells whether this object is a reason to keep its namespace. Those that the cluster makes by
-  /// itself are not, and for one that has an owner only the owner counts.
+  /// Whether this object prevents the removal of its namespace. Objects that the cluster creates
+  /// automatically do not, nor do objects that have an owner.
   public func blocksNamespaceRemoval(asKind kind: String) -> Bool {
     let name = self["metadata"]?["name"]?.string
     switch (kind, name) {

@@ -9,7 +9,7 @@ import ReconcilerKit
 
 /// Runs a `Controller`: watches its collections, and sends its writes and queries.
 ///
-/// It lives on the loop's thread, for as long as the process does.
+/// It runs on the event loop's thread for the lifetime of the process.
 public final class APIController<Decisions: Controller & SendableMetatype> {
   /// Runs after keys have been reconciled, for effects other than API requests.
   public var afterDecision: () -> Void = {}
@@ -17,7 +17,8 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
   private let client: APIClient
   private let logger: Logger
   private var next: (timer: LoopTimer, time: Instant)?
-  /// Reconciling pauses for as long as it has taken, however fast the objects change.
+  /// The end of the pause after a reconciliation. The pause lasts as long as the reconciliation
+  /// took, regardless of how fast objects change.
   private var pausedUntil = Machine.now()
 
   public init(_ decisions: Decisions, client: APIClient, logger: Logger) {
@@ -26,7 +27,7 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
     self.logger = logger
   }
 
-  /// A caller that changes this calls `wake` afterwards.
+  /// The controller. Call `wake` after modifying it.
   public var decisions: Decisions {
     get { host.decisions }
     _modify { yield &host.decisions }
@@ -112,7 +113,7 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
 
   private func planEnded(_ subject: String, of key: WorkKey, failure: APIFailure?) {
     if let failure {
-      // A conflict only says that the cache was behind.
+      // A conflict only means that the cache was stale.
       let level: LogLevel = failure.status == 409 ? .debug : .warn
       logger.log(
         level, "write request to the API server failed", ["subject": subject, "error": failure])

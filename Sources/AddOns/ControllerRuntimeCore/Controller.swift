@@ -6,10 +6,10 @@ public import ReconcilerKit
 /// A reconciler of an add-on. It has the work keys, the queue and the view of a `Reconciler`, but
 /// writes through the API, so no write can cover several objects. `APIController` runs it.
 ///
-/// A decision must follow from the objects alone, since any plan may be dropped or interrupted. The
-/// controller's own state is for responses and other things that a restart may lose.
+/// A decision must depend only on the objects, because any plan may be dropped or interrupted. The
+/// controller's own state is only for responses and other data that a restart may lose.
 public protocol Controller {
-  /// Nothing is reconciled until all of these have been listed.
+  /// The collections to watch. Nothing is reconciled until all of them have been listed.
   var collections: [FollowedCollection] { get }
 
   /// Returns the keys to reconcile after an object was added, changed or removed. The cache
@@ -42,9 +42,9 @@ public struct ControllerStep: Equatable, Sendable {
   /// The writes for each subject, such as an object's path. A plan's writes are sent in order,
   /// until one fails. The plans of different subjects run concurrently.
   public var plans: [String: [APIWrite]] = [:]
-  /// A query is not sent again while its response is outstanding.
+  /// The queries to send. A query is not sent again while its response is outstanding.
   public var queries: [APIQuery] = []
-  /// The key is reconciled again at this time at the latest.
+  /// The latest time at which the key is reconciled again.
   public private(set) var wakeTime: WallTime?
 
   public init() {}

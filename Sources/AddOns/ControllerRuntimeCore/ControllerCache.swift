@@ -25,7 +25,7 @@ public struct ControllerCache: Sendable {
     view.objects(collection.storeKind, in: namespace).map { .object($0.json) }
   }
 
-  /// The namespace is the collection's own unless one is given.
+  /// Returns the named object. The namespace defaults to the collection's namespace.
   public func object(
     of collection: FollowedCollection, named name: String, in namespace: String? = nil
   ) -> JSONValue? {
@@ -77,7 +77,7 @@ public struct ControllerCache: Sendable {
     _ value: JSONValue, isRemoved: Bool, in collection: FollowedCollection
   ) -> Change? {
     var object = AnyKind.Object(value: value)
-    // The items of a list do not have these.
+    // List items have no `apiVersion` or `kind`.
     (object.apiVersion, object.kind) = (collection.apiVersion, collection.kind)
     let key = StoreKey.object(collection.key(of: value.name, in: value.namespace))
     guard !value.name.isEmpty, view[key]?.modRevision ?? 0 <= value.revision else { return nil }
@@ -97,7 +97,7 @@ extension FollowedCollection {
         plural: address(of: "").plural, isNamespaced: true)
   }
 
-  /// The namespace is the collection's own unless one is given.
+  /// Returns the key of the named object. The namespace defaults to the collection's namespace.
   public func key(of name: String, in namespace: String? = nil) -> ObjectKey {
     ObjectKey(storeKind, namespace: address(of: name, in: namespace).namespace ?? "", name: name)
   }

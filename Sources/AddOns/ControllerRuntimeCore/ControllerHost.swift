@@ -12,7 +12,7 @@ public struct ControllerHost<Decisions: Controller> {
   public enum Effect: Equatable, Sendable {
     /// Send the writes in order, and then call `planEnded` once.
     case write([APIWrite], subject: String, key: WorkKey)
-    /// Send the query, and then call `take(_:to:of:)` once.
+    /// Send the query, and then call `handle(_:to:of:)` once.
     case query(APIQuery, key: WorkKey)
   }
 

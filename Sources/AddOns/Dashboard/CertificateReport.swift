@@ -3,11 +3,11 @@ import Cryptography
 import JSON
 import Linux
 
-/// Lists certificates of this host with their lifetimes. It opens no file of a key.
+/// Lists this host's certificates with their validity periods. It never opens private key files.
 public enum CertificateReport: Sendable {
-  /// Every `.crt` file in this folder and below it is read.
+  /// Read every `.crt` file in this directory, recursively.
   case directory(String)
-  /// These files are read.
+  /// Read these files.
   case files([String])
 
   /// Returns the state that `keelson status` gives to a certificate with these dates.

@@ -5,17 +5,17 @@ import EtcdAPI
 import Linux
 import StoreClient
 
-/// Keeps credentials in the store for a while, each under a random secret that only a client has.
+/// Stores credentials temporarily, each under a random secret that only the client knows.
 ///
-/// An entry's key is a hash of the secret, and its value is sealed by another one. So whoever reads
-/// the store or a backup learns neither the secret nor the credentials.
+/// An entry's key is a hash of the secret, and its value is encrypted with a different hash of it.
+/// The store and its backups therefore reveal neither the secret nor the credentials.
 struct CredentialVault: Sendable {
   let prefix: String
   let store: StoreClient
 
   private static let entryBytesMax = 32 << 10
 
-  /// Stores the credentials for that many seconds, and counts them for an owner of `SessionQuota`.
+  /// Stores the credentials for `seconds`, and counts them against the owner's `SessionQuota`.
   /// Throws 431 if they are too large.
   func put(
     _ credentials: DashboardCredentials, under secret: String, owner: String, for seconds: Int64
@@ -46,7 +46,8 @@ struct CredentialVault: Sendable {
     return credentials
   }
 
-  /// Returns true for exactly one of all who remove an entry, on whichever API server.
+  /// Removes an entry. Returns true for exactly one of the concurrent callers, across all API
+  /// servers.
   func remove(_ secret: String) async throws -> Bool {
     let request = DeleteRangeRequest(key: storeKey(of: secret), prevKv: true)
     guard let entry = try await store.deleteRange(request).prevKvs.first else { return false }
@@ -54,7 +55,8 @@ struct CredentialVault: Sendable {
     return true
   }
 
-  /// Asks one member first, so that the page can still show a store that has lost its majority.
+  /// Tries a serializable read first, so that the dashboard can still show a store that has lost
+  /// quorum.
   private func entry(at key: Bytes) async throws -> KeyValue? {
     var request = RangeRequest(key: key)
     request.serializable = true

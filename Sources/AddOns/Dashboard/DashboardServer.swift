@@ -7,9 +7,10 @@ public import Reconcilers
 import Registry
 public import StoreClient
 
-/// Answers the paths below `/page` within an API server.
+/// Serves the paths under `/page` in an API server.
 ///
-/// The page reads and changes objects by the Kubernetes API. These routes add what that API lacks.
+/// The dashboard reads and changes objects through the Kubernetes API. These routes add what that
+/// API lacks.
 public struct DashboardServer: DashboardService {
   private let sessions: Sessions
   private let members: MemberStatusCache
@@ -19,13 +20,11 @@ public struct DashboardServer: DashboardService {
   private let why: WhyReport
   private let keys: KeyReport
 
-  /// - Parameters:
-  ///   - store: The API server's client of the store.
-  ///   - certificates: The report that `/page/api/certificates` gives.
-  ///   - certificateCheck: Determines the state of each certificate in that report.
-  ///   - status: Returns the output of `keelson status -o json`; nil without a cluster directory.
-  ///   - connect: Makes a client of the one member that has these URLs.
-  ///   - explain: Answers as `keelson why` does, from the evidence that the user may read.
+  /// `certificateCheck` determines the state of each certificate in `certificates`, which
+  /// `/page/api/certificates` returns. `status` returns the output of `keelson status -o json`, and
+  /// is nil without a cluster directory. `connect` creates a client for the store member with the
+  /// given URLs. `explain` returns the diagnosis of `keelson why`, from the evidence that the user
+  /// may read.
   public init(
     store: StoreClient, certificates: CertificateReport,
     certificateCheck: @escaping CertificateReport.Check,

@@ -16,7 +16,7 @@ struct KeyReport: Sendable {
 
   /// Returns the value of `?key=`, or one page of the keys with `?prefix=` that follow `?after=`.
   func json(for context: DashboardRequest) async throws -> JSONValue {
-    // The keys hold objects of every kind, so a rule for the path alone would bypass RBAC.
+    // The keys contain objects of every kind, so authorizing only the path would bypass RBAC.
     try context.check(AccessAttributes(verb: "list", .resource(.init(group: "*", plural: "*"))))
     let path = context.target["key"] ?? context.target["prefix"] ?? ""
     guard Self.roots.contains(where: { path.hasPrefix(bytes: $0) }) else {

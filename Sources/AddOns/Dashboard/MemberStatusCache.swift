@@ -2,11 +2,11 @@ import EtcdAPI
 import JSON
 import StoreClient
 
-/// Asks each member of the store how it stands, over connections that stay open between questions.
+/// Queries the status of each store member, over connections that stay open between requests.
 actor MemberStatusCache {
   private let store: StoreClient
   private let connect: @Sendable ([String]) throws -> StoreClient
-  /// The clients are keyed by their member's URLs.
+  /// The clients, by member URLs.
   private var clients: [[String]: StoreClient] = [:]
 
   init(store: StoreClient, connect: @escaping @Sendable ([String]) throws -> StoreClient) {
@@ -14,13 +14,13 @@ actor MemberStatusCache {
     self.connect = connect
   }
 
-  /// Returns a row for each member, in no order. It needs no majority.
+  /// Returns a row for each member, in no particular order. It does not need quorum.
   func json() async throws -> JSONValue {
     let members = try await store.memberList(linearizable: false).members
     for urls in Set(clients.keys).subtracting(members.map(\.clientURLs)) {
       await clients.removeValue(forKey: urls)?.close()
     }
-    // All are asked at once, so that their indexes can be compared.
+    // Query all members concurrently, so that their indexes are comparable.
     let rows = await withTaskGroup(of: JSONValue.self) { group in
       for member in members { group.addTask { await self.row(of: member) } }
       var rows: [JSONValue] = []

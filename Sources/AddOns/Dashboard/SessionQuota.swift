@@ -15,10 +15,12 @@ struct SessionQuota: Sendable {
   static let ownerLength = 16
   private static let prefix = "/page/owners/"
   private static let entriesMax: Int64 = 8192
-  /// An owner can have this fraction of what is free: about 480 entries in an idle cluster.
+  /// An owner's limit is the free entries divided by this number: about 480 entries in an idle
+  /// cluster.
   private static let shareDivisor: Int64 = 16
 
-  /// Returns the identifier under which a user's entries count, or throws 429 if there is no room.
+  /// Returns the owner identifier against which a user's entries count. Throws 429 if the quota is
+  /// exhausted.
   func admit(_ user: UserInfo) async throws -> String {
     // A team can create any number of service accounts.
     let namespace = user.name.removingPrefix("system:serviceaccount:")?.split(atFirst: ":")?.before

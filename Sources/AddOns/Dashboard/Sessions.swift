@@ -7,10 +7,10 @@ import StoreClient
 
 /// Creates sign-in links for the dashboard, and exchanges each link for one browser session.
 ///
-///     keelson dashboard --makeLink--> link --signIn--> session --signOut or expiry--> deleted
+///     keelson dashboard --createLink--> link --signIn--> session --signOut or expiry--> deleted
 ///
-/// Both are kept in the store, so that all API servers know them. Secrets travel in header fields
-/// and in answers' bodies, neither of which is logged or audited.
+/// Both are stored in the store, so that all API servers know them. Secrets are sent in header
+/// fields and response bodies, neither of which is logged or audited.
 struct Sessions: Sendable {
   private static let linkSeconds: Int64 = 5 * 60
   private static let sessionSeconds: Int64 = 12 * 3600
@@ -26,7 +26,8 @@ struct Sessions: Sendable {
     quota = SessionQuota(store: store)
   }
 
-  /// Every authenticated user may have a link, since it gives no more than that user has.
+  /// Creates a sign-in link. Every authenticated user may do so, because a link grants only that
+  /// user's permissions.
   func createLink(_ context: DashboardRequest) async throws -> APIResponse {
     guard context.user != .anonymous else {
       throw Self.unauthorized("authentication is required to create a sign-in link")
@@ -36,19 +37,20 @@ struct Sessions: Sendable {
         403, "Forbidden", "a dashboard session cannot create sign-in links; run 'keelson dashboard'"
       )
     }
-    // The secret begins with its owner, for whom the session counts too.
+    // The secret starts with the owner, so that the session counts against the same quota.
     let owner = try await quota.admit(context.user)
     let secret = owner + Self.newSecret()
     try await links.put(
       DashboardCredentials(of: context.request), under: secret, owner: owner, for: Self.linkSeconds)
-    // A browser sends the fragment to no server, so the secret stands in no request line.
+    // Browsers do not send the URL fragment, so the secret never appears in a request line.
     return APIResponse(json: [
       "path": .string("/page/#link=\(secret)"), "user": .string(context.user.name),
       "seconds": .number(JSONNumber(Self.linkSeconds)),
     ])
   }
 
-  /// Uses the link up. Its secret comes in a header, so that no other site can sign a browser in.
+  /// Exchanges a link for a session, and deletes the link. The secret is sent in a header, so that
+  /// other sites cannot sign a browser in.
   func signIn(_ request: APIRequest) async throws -> APIResponse {
     guard let link = request.fields["keelson-page-link"]?.text,
       let credentials = try await links.credentials(under: link), try await links.remove(link)
@@ -70,7 +72,8 @@ struct Sessions: Sendable {
     return APIResponse(.noContent, HeaderFields([cookie.setting("", seconds: 0)]))
   }
 
-  /// Throws 401 unless the request has both halves of the secret of a session that still lasts.
+  /// Returns the session's credentials. Throws 401 unless the request has both halves of an
+  /// unexpired session's secret.
   func credentials(of request: APIRequest) async throws -> DashboardCredentials {
     guard let secret = DashboardCookie(of: request).sessionSecret,
       let credentials = try await sessions.credentials(under: secret)

@@ -4,9 +4,9 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Tells the page who is signed in, and in which namespaces that user may list pods.
+/// Reports who is signed in, and in which namespaces that user may list pods.
 ///
-/// A user who may not list namespaces could not find their own ones by the Kubernetes API.
+/// Users who may not list namespaces cannot find their own namespaces through the Kubernetes API.
 enum UserReport {
   static func json(for context: DashboardRequest) throws(APIStatus) -> JSONValue {
     guard context.user != .anonymous else {

@@ -5,9 +5,11 @@ import ReconcilerKit
 import Reconcilers
 import Registry
 
-/// Answers `/page/api/why?resource=pods&namespace=shop&name=web` from what the user may read.
+/// Serves `/page/api/why?resource=pods&namespace=shop&name=web`, using only objects that the user
+/// may read.
 actor WhyReport {
-  /// Each question holds an index of all pods, so further ones are answered with 429.
+  /// The maximum number of concurrent requests. Each holds an index of all pods, so further
+  /// requests get 429.
   private static let requestsMax = 8
 
   private let explain: @Sendable (Evidence) async throws -> Explanation
@@ -46,7 +48,7 @@ actor WhyReport {
     }
     let namespace = kind.isNamespaced ? context.target["namespace"] ?? "default" : ""
     try context.check(AccessAttributes("get", kind, in: namespace, name: name))
-    // A search, because the query may hold any text, and not every text makes a key.
+    // Search instead of looking up, because the query may contain text that is not a valid key.
     let found = context.view.objects(kind).first {
       $0.objectKey?.name == name && $0.objectKey?.namespace == namespace
     }

@@ -5,7 +5,7 @@ import KubeClientCore
 import Linux
 import MonitoringCore
 
-/// Follows the cluster's objects, and finds the targets anew on a worker thread after they change.
+/// Watches the cluster's objects, and rediscovers the targets on a worker thread when they change.
 final class ClusterWatch {
   private var copies: [String: CollectionCache] = [:]
   private var watches: [String: Task<Void, Never>] = [:]
@@ -20,11 +20,11 @@ final class ClusterWatch {
   private let loop: EventLoop
   private let logger: Logger
 
-  /// Changes are gathered for this long, since a rollout brings hundreds a second.
+  /// The time for which changes are batched, because a rollout causes hundreds each second.
   private static let debounceDelay = Duration.milliseconds(500)
-  /// All watches fail together and again and again, so the log hears of them only this often.
+  /// The minimum interval between warnings, because all watches fail together and repeatedly.
   private static let warningInterval = Duration.seconds(60)
-  /// One discovery makes this many Events at most. The log has all problems.
+  /// The maximum number of Events for one discovery. The log has all problems.
   private static let eventsMax = 100
 
   init(_ settings: MonitorSettings, client: APIClient, loop: EventLoop, logger: Logger)
@@ -47,7 +47,7 @@ final class ClusterWatch {
     follow([])
   }
 
-  /// Makes the page of the `kube_*` series.
+  /// Renders the `kube_*` metrics.
   func renderState(completion: @escaping (MetricsFetcher.Outcome) -> Void) {
     compute(StateMetrics.text) { completion(.success(ScrapeResponse($0))) }
   }
@@ -108,7 +108,7 @@ final class ClusterWatch {
   func report(_ problems: [DiscoveryProblem]) {
     guard !problems.isEmpty else { return }
     for problem in problems { logger.warn(problem.message, ["object": problem.object]) }
-    // The task needs no owner, since its first failure or timeout ends it.
+    // The task needs no owner, because it exits at its first failure or timeout.
     Task(executorPreference: loop) { [client, logger] in
       do {
         for problem in problems.prefix(ClusterWatch.eventsMax) {

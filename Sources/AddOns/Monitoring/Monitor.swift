@@ -5,8 +5,8 @@ public import Linux
 import MonitoringCore
 import PromQL
 
-/// Scrapes targets, keeps their samples, and serves Prometheus' API. All of it runs on one loop,
-/// which leaves queries, discovery and the disk to other threads.
+/// Scrapes targets, stores their samples, and serves the Prometheus API. It runs on one event loop,
+/// and offloads queries, discovery and disk I/O to other threads.
 ///
 ///     ClusterWatch --targets--> ScrapePool --samples--> StorageHost --snapshots--> QueryPort
 ///                                                       '--snapshots, samples-- RulerHost
@@ -17,7 +17,7 @@ public final class Monitor {
   private var cluster: ClusterWatch?
   private var ruler: RulerHost?
 
-  /// Starts at once. Without a client only the static targets are scraped.
+  /// Starts immediately. Without a client, only the static targets are scraped.
   public init(_ settings: MonitorSettings, client: APIClient?, loop: EventLoop, logger: Logger)
     throws
   {
@@ -57,10 +57,11 @@ public final class Monitor {
     ruler?.serve(on: port)
   }
 
-  /// The API is served here, with the ports that the kernel chose where 0 was asked for.
+  /// The addresses on which the API is served, with the port that the kernel chose where 0 was
+  /// requested.
   public var addresses: [SocketAddress] { port.addresses }
 
-  /// Ends all work, and runs the loop until the samples are on disk.
+  /// Stops all work, and runs the loop until the samples are on disk.
   public func stop() {
     ruler?.stop()
     cluster?.stop()

@@ -4,20 +4,20 @@ public import MonitoringCore
 
 /// The settings of one monitor.
 public struct MonitorSettings: Sendable {
-  /// The samples lie in this folder, which is made if it is missing.
+  /// The directory for the samples. It is created if it is missing.
   public let directory: String
-  /// Targets that name no interval get this one.
+  /// The scrape interval of targets that specify none.
   public let interval: Duration
   public var limits = SeriesStorageLimits()
   public var addresses: [SocketAddress] = []
-  /// Clients of these ranges are served, beside those on the loopback and on the cluster's nodes.
+  /// The allowed client address ranges, in addition to loopback and the cluster's nodes.
   public var allowedClients: [IPRange] = []
   /// Whether clients need a token that is authorized to read metrics.
   public var requiresToken = false
-  /// The links in alerts begin with this. With nil they lead to the first of the addresses.
+  /// The base URL of the links in alerts. If nil, the first listen address is used.
   public var externalURL: String?
   public var staticTargets: [ScrapeTarget] = []
-  /// These pages of each node are scraped beside the agent's own.
+  /// The metrics endpoints of each node to scrape, in addition to the node agent's.
   public var nodePages: [NodeMetricsEndpoint] = []
   /// Returns the metrics of `keelson status`, which are scraped as the job `keelson-status`.
   public var clusterStatus: (@Sendable () async throws -> Bytes)?

@@ -4,17 +4,17 @@ import Linux
 import MonitoringCore
 import PromQL
 
-/// Runs a `SeriesStore` on a real folder. Every verb is for the loop's thread.
+/// Runs a `SeriesStore` on a real directory. Call all methods on the event loop's thread.
 final class StorageHost {
   private let host: CoreHost<SeriesStore>
   private let disk: DiskThread
   private let encoder: WorkerPool
-  /// The folder is locked while this is open.
+  /// The lock file. The directory is locked while it is open.
   private let lock: FileDescriptor
   private let loop: EventLoop
   private let logger: Logger
 
-  /// The supervisor gives a process 10 s to end.
+  /// The time limit for closing. The supervisor gives a process 10 s to exit.
   private static let closeTimeMax = Duration.seconds(5)
 
   init(_ settings: MonitorSettings, registry: MetricsRegistry, loop: EventLoop, logger: Logger)
@@ -56,10 +56,10 @@ final class StorageHost {
     }
   }
 
-  /// Lends the writer, without copying it.
+  /// Calls `body` with the writer, without copying it.
   func write<Result>(_ body: (inout SeriesWriter) -> Result) -> Result { body(&host.core.writer) }
 
-  /// Returns the samples as they are now. Query it on a worker thread, since it reads files.
+  /// Returns a snapshot of the samples. Query it on a worker thread, because it reads files.
   func snapshot() -> StorageSnapshot {
     host.core.snapshot { [disk] path, range throws(DiskError) in
       try disk.read(path, offset: UInt64(range.lowerBound), count: range.count)

@@ -1,7 +1,8 @@
 import Base
 
 extension Labels {
-  /// A computed value is no longer that of the metric, so most operations drop its name.
+  /// The labels without the metric name, which most operations drop because a computed value is no
+  /// longer that metric.
   public var withoutName: Labels {
     var labels = self
     labels[Self.metricName] = ""
@@ -13,7 +14,7 @@ extension Labels {
     "{" + pairs.map { "\($0.name)=\(GoText.quoted($0.value))" }.joined(separator: ", ") + "}"
   }
 
-  /// Tells whether a label's name needs no quotes. A metric's name may also have colons.
+  /// Returns whether a label name needs no quotes. A metric name may also contain colons.
   public static func isPlain(name: String, allowsColons: Bool = false) -> Bool {
     name.utf8.first?.isDigit == false
       && name.utf8.allSatisfy { $0.isWordPart || (allowsColons && $0 == UInt8(ascii: ":")) }

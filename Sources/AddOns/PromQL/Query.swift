@@ -1,7 +1,7 @@
-/// A PromQL expression whose syntax and types are right. It means what it does in Prometheus 2.42.
+/// A parsed and type-checked PromQL expression, with the semantics of Prometheus 2.42.
 ///
-/// Times count milliseconds since 1970 and lie within `QueryLimits.times`. An evaluation throws an
-/// `QueryEvaluationError`, or whatever the source throws.
+/// Times are in milliseconds since 1970, within `QueryLimits.times`. An evaluation throws an
+/// `QueryEvaluationError`, or any error of the source.
 public struct Query: Sendable {
   public let text: String
   private let expression: QueryExpression
@@ -14,7 +14,7 @@ public struct Query: Sendable {
 
   public var type: QueryValueType { expression.type }
 
-  /// This is the query in Prometheus' layout, without comments and needless parentheses.
+  /// The query as Prometheus formats it, without comments and redundant parentheses.
   public var formatted: String { expression.layout.lines.joined(separator: "\n") }
 
   /// Reads a selector such as `up{job="api"}`, which has neither a range nor an offset.

@@ -1,19 +1,22 @@
 /// Bounds the memory and the time that one query may take.
 public struct QueryLimits: Sendable {
-  /// The operands and results of a query hold at most so many samples at once, of 16 bytes each.
+  /// The maximum number of samples, of 16 bytes each, that a query's operands and results hold at
+  /// one time.
   public var samplesMax = 20_000_000
-  /// A pure target has no clock, so work is counted instead. One unit is a look at one sample.
+  /// The work limit, which replaces a timeout because this module has no clock. One unit is one
+  /// access to a sample.
   public var workMax = 4_000_000_000
 
-  /// An instant selector finds a sample that is at most this old.
+  /// The maximum age of the sample that an instant selector returns.
   public static let lookbackMilliseconds: Int64 = 300_000
-  /// These milliseconds reach 31,000 years to either side of 1970, so that no offset overflows.
+  /// The valid times in milliseconds: 31,000 years on either side of 1970, so that no offset
+  /// overflows.
   public static let times: ClosedRange<Int64> = -1_000_000_000_000_000...1_000_000_000_000_000
 
   static let textBytesMax = 256 << 10
-  /// Each operator, call and pair of parentheses is one level.
+  /// The maximum nesting depth. Each operator, call and pair of parentheses is one level.
   static let depthMax = 200
-  /// The regular expressions of all selectors have at most so many instructions together.
+  /// The maximum total number of instructions in the regular expressions of all selectors.
   static let patternSizeMax = 500_000
 
   public init() {}

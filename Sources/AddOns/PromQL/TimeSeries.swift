@@ -14,7 +14,7 @@ extension [TimeSeries] {
 
   func sortedByLabels() -> [TimeSeries] { sorted { $0.labels < $1.labels } }
 
-  /// Groups the series by a key. Groups and their members keep the order in which they come.
+  /// Groups the series by a key. Groups and their members keep their original order.
   func grouped(by key: (Labels) -> Labels) -> [(key: Labels, members: [TimeSeries])] {
     var groups: [(key: Labels, members: [TimeSeries])] = []
     var indexByKey: [Labels: Int] = [:]
@@ -49,7 +49,8 @@ extension [TimeSeries] {
     return result
   }
 
-  /// Drops the metrics' names. Here Prometheus refuses equal labels even at different times.
+  /// Drops the metric names. As in Prometheus, equal label sets are then an error even at different
+  /// times.
   func withoutNames() throws(QueryEvaluationError) -> [TimeSeries] {
     let result = map { TimeSeries(labels: $0.labels.withoutName, samples: $0.samples) }
     guard Set(result.map(\.labels)).count == count else { throw .sameLabels }
@@ -71,7 +72,8 @@ extension [TimeSeries] {
   }
 }
 
-/// Series in memory can be queried like stored ones. There is no index, so this is for few of them.
+/// Series in memory can be queried like stored ones. There is no index, so this suits only a few
+/// series.
 extension [TimeSeries]: SeriesSource {
   public func forEachSeries(
     matching matchers: [LabelMatcher], in times: ClosedRange<Int64>,

@@ -72,7 +72,7 @@ private struct MonitoringBundle {
       ].compactMap(\.self))
   }
 
-  // MARK: - The process
+  // MARK: - Process
 
   private var arguments: [String] {
     let hosts = ["127.0.0.1", context.hostAddress].compactMap(\.self)
@@ -90,9 +90,10 @@ private struct MonitoringBundle {
     return flags + context.settings.sorted(by: <).flatMap { ["--" + $0, $1] }
   }
 
-  // MARK: - The ways to it
+  // MARK: - Service
 
-  /// Pods come by the EndpointSlice, and the API server's proxy by the ConfigMap.
+  /// The Service objects. Pods use the EndpointSlice, and the API server's proxy uses the
+  /// ConfigMap.
   private var service: [JSONValue] {
     let service = ObjectAddress("v1", "Service", namespace: namespace, name: "prometheus")
     let proxyConfigMap = ObjectAddress(
@@ -114,7 +115,7 @@ private struct MonitoringBundle {
     ])
   }
 
-  // MARK: - Rights
+  // MARK: - RBAC
 
   private var requiresToken: Bool { context.settings["authentication"] == "token" }
 
@@ -169,7 +170,8 @@ private struct MonitoringBundle {
     }
     return [
       watchRule("", ["nodes", "namespaces", "pods", "services"]),
-      // A monitor of any namespace may name its credentials. Only the named ones are asked for.
+      // A monitor in any namespace may reference credentials. Only referenced objects are
+      // requested.
       watchRule("", ["secrets", "configmaps"]),
       watchRule("discovery.k8s.io", ["endpointslices"]),
       watchRule("apps", ["deployments", "replicasets", "statefulsets", "daemonsets"]),

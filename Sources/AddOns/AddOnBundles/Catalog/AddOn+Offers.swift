@@ -44,8 +44,9 @@ private struct OffersBundle {
       ])
   }
 
-  /// A reservation waits its turn among ordinary pods. A task comes before all of them, so that
-  /// none takes its room when the reservation goes. Neither displaces a pod.
+  /// The priority classes. A reservation has the priority of ordinary pods. A task has a higher
+  /// priority, so that no other pod gets the capacity when its reservation is deleted. Neither
+  /// preempts pods.
   private var priorityClasses: [JSONValue] {
     let classes: [(String, JSONValue)] = [
       (OfferNames.offerPriorityClass, 0), (OfferNames.taskPriorityClass, 1_000_000_000),

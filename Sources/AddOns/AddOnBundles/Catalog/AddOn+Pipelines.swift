@@ -77,7 +77,7 @@ private struct PipelinesBundle {
     ]
   }
 
-  // MARK: - Rights
+  // MARK: - RBAC
 
   private var processRBAC: [JSONValue] {
     let clusterRules: JSONValue = [
@@ -100,7 +100,8 @@ private struct PipelinesBundle {
       + RBAC.grant(of: "pipelines", in: secret.namespace, [secretRule])
   }
 
-  /// The roles `view` and `edit` cover the new kinds, and everybody may read the toolbox.
+  /// Extends the roles `view` and `edit` to the new kinds, and lets all users read the toolbox
+  /// ConfigMap.
   private var userRBAC: [JSONValue] {
     let readRule = RBAC.rule("", ["configmaps"], ["get", "list", "watch"])
     let allUsers: JSONValue = ["kind": "Group", "name": "system:authenticated"]

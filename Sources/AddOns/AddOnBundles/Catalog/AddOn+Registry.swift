@@ -31,7 +31,7 @@ extension AddOn {
     ]
   ) { RegistryBundle(context: $0).bundle }
 
-  /// Whoever may read this Secret may push to the registry.
+  /// The Secret with the credentials for pushing to the registry.
   public static let registrySecret = address("v1", "Secret")
 }
 
@@ -62,7 +62,7 @@ private struct RegistryBundle {
       ])
   }
 
-  /// Docker, skopeo and buildah all read this format.
+  /// The registry credentials, in the format that Docker, skopeo and buildah read.
   private var credentials: String {
     let login: JSONValue = [
       "auth": .string(Base64.encode(Bytes("\(ServerRole.user):\(context.password)")))
@@ -98,7 +98,7 @@ private struct RegistryBundle {
   }
 
   private var deployment: JSONValue {
-    // The image's name stays the same, so its digest is what starts a rollout.
+    // The image name never changes, so the digest annotation triggers the rollout.
     let annotations: JSONValue = ["keelson.dev/image-digest": .string(context.image.digest)]
     return address("apps/v1", "Deployment").object([
       "spec": [
@@ -108,7 +108,7 @@ private struct RegistryBundle {
     ])
   }
 
-  /// The pod stays on the host that has its image and its certificate.
+  /// The pod spec. The pod is pinned to the host that has its image and its certificate.
   private var pod: JSONValue {
     [
       "nodeSelector": ["kubernetes.io/hostname": .string(context.nodes.first ?? "")],
@@ -135,7 +135,7 @@ private struct RegistryBundle {
       "name": "registry", "image": .string(context.image.name), "imagePullPolicy": "Never",
       "command": .array(command.map(JSONValue.string)),
       "resources": ["requests": ["cpu": "10m", "memory": "64Mi"]],
-      // A probe that went on would fail while a collection pauses the writer.
+      // A periodic probe would fail while garbage collection pauses the writer.
       "startupProbe": [
         "httpGet": ["scheme": "HTTPS", "port": number(ServerRole.writer.port)],
         "periodSeconds": 1, "failureThreshold": 600,

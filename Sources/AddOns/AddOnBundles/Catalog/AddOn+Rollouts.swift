@@ -46,7 +46,7 @@ private enum RolloutParts: SchemaParts {
     ["name": "Message", "type": "string", "jsonPath": ".status.message"],
   ]
 
-  /// Promoting a Rollout is a write of its status, so editors need that too.
+  /// Includes the status subresource, because editors promote a Rollout by writing its status.
   static let resources: JSONValue = ["rollouts", "rollouts/status", "rollouts/scale"]
 
   static var rules: JSONValue {

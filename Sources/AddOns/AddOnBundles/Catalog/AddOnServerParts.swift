@@ -2,14 +2,15 @@ import Base
 import JSON
 import KubeClientCore
 
-/// The parts of a bundle whose process has a `AddOnServer`. The add-on has the setting `address`.
+/// The bundle parts for an add-on whose process runs an `AddOnServer`. The add-on must have the
+/// setting `address`.
 struct AddOnServerParts {
   let addOn: String
   let context: AddOnContext
 
   var url: String { "https://\(context["address"]):\(context.port)" }
 
-  /// Clients verify the door by this CA.
+  /// The CA certificate file with which clients verify the server.
   var caFile: String { context.directory + "/ca.crt" }
 
   var serverNames: [String] { ["localhost"] + hosts }
@@ -19,7 +20,7 @@ struct AddOnServerParts {
       + hosts.flatMap { ["--listen", "\($0):\(context.port)"] }
   }
 
-  /// These let the process ask whose a token is, and what its user may do.
+  /// The RBAC objects that let the process create TokenReviews and SubjectAccessReviews.
   var objects: [JSONValue] {
     let (group, user) = ("rbac.authorization.k8s.io", AddOn.user(of: addOn))
     return [

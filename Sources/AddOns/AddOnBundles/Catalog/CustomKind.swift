@@ -9,9 +9,9 @@ struct CustomKind: SchemaParts {
   var shortNames: JSONValue = []
   var categories: JSONValue = []
   let spec: JSONValue
-  /// With this schema the kind has the subresource `status`.
+  /// The status schema. If it is set, the kind has the `status` subresource.
   var status: JSONValue?
-  /// These further fields of the version, such as `additionalPrinterColumns`, are merged in.
+  /// Additional fields of the version, such as `additionalPrinterColumns`.
   var extraFields: JSONValue = [:]
 
   /// The CustomResourceDefinition.
@@ -31,7 +31,7 @@ struct CustomKind: SchemaParts {
   }
 
   private var servedVersion: JSONValue {
-    // Merging leaves out what is null.
+    // Merging omits null fields.
     let schema = Self.object(["spec": spec, "status": status ?? .null], required: ["spec"])
     let fields: JSONValue = [
       "name": .string(version), "served": true, "storage": true,

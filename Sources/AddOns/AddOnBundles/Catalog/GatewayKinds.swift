@@ -70,7 +70,7 @@ enum GatewayKinds: SchemaParts {
     list(of: item).merging(["maxItems": .integer(count)])
   }
 
-  /// Describes a choice, whose first value is the default.
+  /// Returns an enum schema whose default is the first value.
   private static func enumeration(_ values: JSONValue...) -> JSONValue {
     text.merging(["enum": .array(values), "default": values[0]])
   }

@@ -2,8 +2,8 @@ import JSON
 
 /// The kinds of prometheus-operator that the monitor reads.
 ///
-/// The schemas check the types of the main fields and keep all others, so that any chart applies.
-/// The monitor tells by an Event of a field that it does not support.
+/// The schemas check the types of the main fields and preserve all others, so that any chart can be
+/// applied. The monitor reports unsupported fields with an Event.
 enum MonitoringKinds: SchemaParts {
   static let group = "monitoring.coreos.com"
 
@@ -33,7 +33,8 @@ enum MonitoringKinds: SchemaParts {
       "honorLabels": boolean, "honorTimestamps": boolean, "params": map(of: list(of: text)),
       "relabelings": list(of: step), "metricRelabelings": list(of: step),
     ])
-    // This one is closed, since a selector with a misspelt field would select everything.
+    // Unknown fields are not preserved here, because a selector with a misspelled field would
+    // select everything.
     let selector: JSONValue = [
       "type": "object",
       "properties": [
@@ -50,7 +51,8 @@ enum MonitoringKinds: SchemaParts {
   }
 
   private static var ruleGroups: JSONValue {
-    // This one is closed, since a rule with a misspelt `for` would fire at once.
+    // Unknown fields are not preserved here, because a rule with a misspelled `for` would fire
+    // immediately.
     let rule: JSONValue = [
       "type": "object", "required": ["expr"],
       "properties": [

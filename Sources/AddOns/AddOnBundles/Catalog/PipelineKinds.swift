@@ -4,7 +4,8 @@ import KubeClientCore
 
 /// The definitions of Pipeline and Release.
 ///
-/// Names are bounded so that those of a release and a test fit into the 63 characters of a Job's.
+/// Name lengths are limited so that a release name and a test name together fit in the 63
+/// characters of a Job name.
 enum PipelineKinds: SchemaParts {
   static let definitions = [
     CustomKind(

@@ -9,7 +9,8 @@ enum RBAC {
     ["apiGroups": [group], "resources": resources, "verbs": verbs]
   }
 
-  /// Gives these rights to the process of the named add-on, in one namespace or in all.
+  /// Returns the role and binding that grant `rules` to the named add-on's process, in one
+  /// namespace or cluster-wide.
   static func grant(of addOn: String, in namespace: String? = nil, _ rules: JSONValue)
     -> [JSONValue]
   {
@@ -19,7 +20,7 @@ enum RBAC {
       for: ["apiGroup": .string(group), "kind": "User", "name": .string(user)])
   }
 
-  /// Returns a service account, and a role of the same name that it has.
+  /// Returns a service account, a role of the same name, and their binding.
   static func account(_ name: String, in namespace: String, _ rules: JSONValue) -> [JSONValue] {
     let subject: JSONValue = [
       "kind": "ServiceAccount", "namespace": .string(namespace), "name": .string(name),
@@ -28,7 +29,7 @@ enum RBAC {
       + role(name, in: namespace, rules, for: subject)
   }
 
-  /// Returns a role and its binding. Without a namespace they hold in the whole cluster.
+  /// Returns a role and its binding. Without a namespace, they are cluster-wide.
   static func role(
     _ name: String, in namespace: String?, _ rules: JSONValue, for subject: JSONValue
   ) -> [JSONValue] {
@@ -42,7 +43,8 @@ enum RBAC {
     ]
   }
 
-  /// Lets the built-in roles `view` and `edit` cover an add-on's resources.
+  /// Returns ClusterRoles that aggregate an add-on's resources into the built-in roles `view` and
+  /// `edit`.
   static func userRoles(
     of addOn: String, _ resources: JSONValue, readOnly: [JSONValue] = [],
     group apiGroup: String = "keelson.dev"

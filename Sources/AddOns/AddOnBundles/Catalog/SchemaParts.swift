@@ -1,6 +1,6 @@
 import JSON
 
-/// The parts of which the schemas of an add-on's kinds are put together.
+/// Building blocks for the OpenAPI schemas of an add-on's kinds.
 protocol SchemaParts {}
 
 extension SchemaParts {
@@ -8,18 +8,18 @@ extension SchemaParts {
   static var boolean: JSONValue { ["type": "boolean"] }
   static var integer: JSONValue { ["type": "integer"] }
 
-  /// kubectl refuses a field that this object does not name.
+  /// Returns an object schema. kubectl rejects fields that it does not list.
   static func object(_ properties: JSONValue, required: JSONValue = []) -> JSONValue {
     ["type": "object", "properties": properties, "required": required]
   }
 
-  /// This object keeps the fields that it does not name.
+  /// Returns an object schema that preserves unknown fields.
   static func openObject(_ properties: JSONValue = [:], required: JSONValue = []) -> JSONValue {
     JSONMergePatch.apply(
       ["x-kubernetes-preserve-unknown-fields": true], to: object(properties, required: required))
   }
 
-  /// Describes a column of `kubectl get` that shows the text at this JSONPath.
+  /// Returns a `kubectl get` column that shows the string at this JSONPath.
   static func column(_ name: JSONValue, _ path: JSONValue) -> JSONValue {
     ["name": name, "type": "string", "jsonPath": path]
   }

@@ -11,15 +11,15 @@ public struct DashboardAsset: Sendable {
     "js": "text/javascript; charset=utf-8", "svg": "image/svg+xml",
   ]
 
-  /// The page loads nothing from another host and runs no inline code. Trusted Types without any
-  /// policy make the browser refuse every call that would read a string as markup.
+  /// The page loads nothing from other hosts and runs no inline code. Trusted Types without a
+  /// policy make the browser reject every call that would parse a string as markup.
   private static let contentSecurityPolicy = [
     "default-src 'none'", "script-src 'self'", "style-src 'self'", "img-src 'self'",
     "connect-src 'self'", "base-uri 'none'", "form-action 'none'", "frame-ancestors 'none'",
     "require-trusted-types-for 'script'", "trusted-types 'none'",
   ]
 
-  /// Every answer below `/page` carries these fields.
+  /// The header fields of every response under `/page`.
   public static let securityFields: HeaderFields = [
     "content-security-policy": Bytes(contentSecurityPolicy.joined(separator: "; ")),
     "cross-origin-opener-policy": "same-origin", "cross-origin-resource-policy": "same-origin",

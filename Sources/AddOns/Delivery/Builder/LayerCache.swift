@@ -2,10 +2,11 @@ import Base
 import Cryptography
 import Linux
 
-/// The directory in which the builds of one image keep their layers. One build uses it at a time.
+/// The directory in which the builds of one image cache their layers. Only one build uses it at a
+/// time.
 ///
 ///     storage/     buildah's images
-///     steps/KEY    the ID of the image that a step has made
+///     steps/KEY    the ID of the image that a step built
 ///     tmp/         the directories of `--mount=type=cache`
 ///     busy         exists while the files may be incomplete
 final class LayerCache {
@@ -15,7 +16,8 @@ final class LayerCache {
   private(set) var buildah: [String] = []
 
   private static let kibibytesMax = 10 << 20
-  /// Measuring reads every directory, so it is done only for one build in so many.
+  /// The cache size is measured in one of this many builds on average, because measuring reads
+  /// every directory.
   private static let measureInterval: UInt64 = 8
 
   init(path: String, report: (String) -> Void) throws {
@@ -40,7 +42,7 @@ final class LayerCache {
     let probe =
       #"cd "$1"; mount -t overlay -o lowerdir=lower,upperdir=upper,workdir=work,userxattr none lower 2>&-; umount lower"#
     let driver = (try? Tool.shell(probe, [path + "/probe"])) == nil ? "vfs" : "overlay"
-    // The second variable keeps the record of which layers the registry already has.
+    // The second variable preserves buildah's record of which layers the registry already has.
     buildah = [
       "env", "TMPDIR=\(path)/tmp", "XDG_DATA_HOME=\(path)", "buildah", "--root=\(path)/storage",
       "--storage-driver=\(driver)",
@@ -55,7 +57,7 @@ final class LayerCache {
       > Self.kibibytesMax
   }
 
-  /// Returns the image that was made from these inputs before, or else makes it.
+  /// Returns the cached image for these inputs, or builds it.
   func image(for inputs: [String], isReusable: Bool = true, build: () throws -> String) throws -> (
     id: String, isCached: Bool
   ) {

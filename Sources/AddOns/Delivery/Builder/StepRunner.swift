@@ -190,8 +190,9 @@ struct StepRunner {
     return id
   }
 
-  /// Docker's format keeps `HEALTHCHECK`, `SHELL` and `ONBUILD`. On a base without a history,
-  /// buildah would write one that is too short, and nothing could be built on the result.
+  /// Builds an image in Docker format, which preserves `HEALTHCHECK`, `SHELL` and `ONBUILD`. The
+  /// history is omitted: on a base without one, buildah would write a history that is too short,
+  /// and nothing could be built on the result.
   private func build(
     _ instructions: [String], in directory: String? = nil, flags: [String] = [],
     under prefix: [String] = []

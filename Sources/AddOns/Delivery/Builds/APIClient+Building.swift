@@ -5,7 +5,7 @@ public import KubeClient
 import KubeClientCore
 import Linux
 
-/// An image could not be built.
+/// An error that prevents an image from being built.
 public struct BuildFailure: Error, CustomStringConvertible {
   public let description: String
 
@@ -18,7 +18,8 @@ extension APIClient {
   /// Builds a local directory in a Job of the namespace.
   /// `progress` gets each line of the build's log.
   ///
-  /// The build may take an hour. The caller needs the rights of the role `edit` in the namespace.
+  /// The build may take up to an hour. The caller needs the permissions of the role `edit` in the
+  /// namespace.
   public func buildImage(
     _ spec: BuildSpec, from context: BuildContext, in namespace: String,
     progress: (String) -> Void
@@ -49,7 +50,7 @@ extension APIClient {
     do {
       if let found = try await get(Toolbox.address.path).flatMap(Toolbox.init) { return found }
     } catch {
-      // The right to read the toolbox comes and goes with it.
+      // The permission to read the toolbox exists only while the add-on is enabled.
       guard error.status == 403 else { throw error }
     }
     throw BuildFailure(
@@ -81,7 +82,7 @@ extension APIClient {
     }
     let name = "build-" + String(Machine.randomWord() >> 24, radix: 36)
     let job = ObjectAddress("batch/v1", "Job", namespace: namespace, name: name)
-    // The Job goes by itself if this process is killed.
+    // The TTL deletes the Job if this process is killed.
     let fields = step.fields(with: toolbox).merging(["spec": ["ttlSecondsAfterFinished": 300]])
     try await perform(.create(job, fields))
     return job

@@ -4,10 +4,11 @@ public import KubeClient
 public import KubeClientCore
 
 extension APIClient {
-  /// Tells the log of a `StepJob`, and what holds it up, line by line until it has ended.
+  /// Reports the log of a `StepJob` line by line, and any reason why it is waiting, until the Job
+  /// finishes.
   ///
-  /// `prepare` gets the pod's path and a container's name, before that container's log is read.
-  /// Returns nil if the Job is gone.
+  /// `prepare` is called with the pod's path and a container's name before that container's log is
+  /// read. Returns nil if the Job was deleted.
   @discardableResult
   public func followStep(
     _ job: ObjectAddress, report: (String) -> Void,
@@ -17,7 +18,7 @@ extension APIClient {
     let events = ObjectAddress("v1", "Event", namespace: job.namespace, name: "").collectionPath
     let paths = [
       job.watchPath, "\(pods)?labelSelector=job-name%3D\(job.name)",
-      // Only an Event tells that a quota or a policy refuses the pod.
+      // Only an Event shows that a quota or a policy rejected the pod.
       "\(events)?fieldSelector=type%3DWarning,involvedObject.name%3D\(job.name)",
     ]
     var reported: Set<String> = []
@@ -38,7 +39,8 @@ extension APIClient {
     return nil
   }
 
-  /// The step goes on without its log, so a failure here is only told.
+  /// Reports each line of a log. A failure is only reported, because the step continues without its
+  /// log.
   private func streamLog(_ path: String, to report: (String) -> Void) async {
     do {
       for try await line in lines(of: path) { report(line) }

@@ -4,7 +4,8 @@ import ImageStoreCore
 import KubeClient
 import Linux
 
-/// The files of a folder that a build needs, as a tar whose parts are read when they are sent.
+/// The files of a directory that a build needs, as a tar archive. File contents are read only when
+/// they are sent.
 public struct BuildContext {
   private var parts: [APIClient.InputPart] = []
   let directory: String
@@ -59,7 +60,7 @@ public struct BuildContext {
     add(Self.entry("secrets/" + id, content))
   }
 
-  /// The whole archive. The Dockerfile comes last, so that an incomplete upload is not built.
+  /// The complete archive. The Dockerfile comes last, so that an incomplete upload is not built.
   var archive: [APIClient.InputPart] {
     let ending = Bytes(joining: [Self.entry("Dockerfile", dockerfile), TarWriter.endOfArchive])
     return parts + [{ ending }]
@@ -72,7 +73,8 @@ public struct BuildContext {
 
   var summary: String { "\(fileCount) files, \((sizeBytes + 1023) / 1024) KiB" }
 
-  /// `prefix` is empty, or a subfolder's relative path with a slash at its end.
+  /// Adds a directory's contents. `prefix` is empty, or the relative path of a subdirectory with a
+  /// trailing slash.
   private mutating func addContents(of prefix: String) throws {
     for name in try reading("\(directory)/\(prefix)", { try Files.list($0) }).sorted() {
       let relative = prefix + name
@@ -81,7 +83,7 @@ public struct BuildContext {
       let (path, entry) = ("\(directory)/\(relative)", TarPath("source/" + relative))
       let status = try reading(path) { try Files.status($0, followLinks: false) }
       if status.kind == .directory {
-        // The receiver has no capability to fill a folder that is read-only.
+        // The receiver has no capability to write to a read-only directory.
         if !isIgnored { add(TarWriter.directory(entry, mode: status.mode & 0o777 | 0o700)) }
         try addContents(of: relative + "/")
       } else if status.kind == .link, !isIgnored {
@@ -120,7 +122,7 @@ public struct BuildContext {
   private mutating func add(_ bytes: Bytes) { parts.append { bytes } }
 }
 
-/// Names the path in any error of `read`.
+/// Calls `read`, and adds the path to any error that it throws.
 private func reading<Value>(_ path: String, _ read: (String) throws -> Value) throws -> Value {
   do {
     return try read(path)

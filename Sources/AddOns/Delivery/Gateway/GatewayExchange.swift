@@ -8,9 +8,9 @@ import Transport
 
 /// One request through the gateway, with a connection to the pod and one to the registry.
 ///
-///     reading the head -> being judged -> dialling -> relaying
+///     reading the head -> authorizing -> connecting -> relaying
 ///
-/// Layers pass through no faster than the other side takes them, so their size costs no memory.
+/// Layers are relayed with backpressure, so memory use does not depend on their size.
 final class GatewayExchange: ChannelDelegate {
   var pod: Channel?
   private var registry: Channel?
@@ -19,7 +19,7 @@ final class GatewayExchange: ChannelDelegate {
   private var request: GatewayRequest?
   private var isRequestComplete = false
   private var isResponding = false
-  /// The part of the body that has not been passed on yet.
+  /// The part of the body that has not been forwarded yet.
   private var body = ByteBuffer()
   private var deadline: LoopTimer?
 
@@ -76,7 +76,7 @@ final class GatewayExchange: ChannelDelegate {
     }
   }
 
-  // MARK: - Both channels
+  // MARK: - ChannelDelegate
 
   func opened(_ channel: Channel) {
     if channel === registry { congestionChanged(channel) }

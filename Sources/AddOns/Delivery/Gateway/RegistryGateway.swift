@@ -9,9 +9,9 @@ public import KubeClientCore
 public import Linux
 import Transport
 
-/// Passes pods' requests on to the cluster's registry, as far as `GatewayRequest` allows them.
+/// Forwards pods' requests to the cluster's registry, if `GatewayRequest` allows them.
 ///
-/// It lives on the loop's thread, for as long as the process does.
+/// It runs on the event loop's thread for the lifetime of the process.
 public final class RegistryGateway {
   let loop: EventLoop
   let registrySettings: ChannelSettings
@@ -22,10 +22,12 @@ public final class RegistryGateway {
   private var listener: TCPListener?
   private var connectionCounts: [SocketHost: Int] = [:]
 
-  /// One pod cannot take all descriptors. Buildah moves six layers at once.
+  /// The connection limit for one pod, so that it cannot use all file descriptors. Buildah
+  /// transfers six layers concurrently.
   private static let connectionsPerPeerMax = 128
 
-  /// The folder has `ca.crt`, `serving.crt` and `serving.key`, and the Secret has the password.
+  /// The directory must contain `ca.crt`, `serving.crt` and `serving.key`. The Secret contains the
+  /// registry password.
   public init(
     certificates directory: String, secret: ObjectAddress, client: APIClient, loop: EventLoop,
     logger: Logger
@@ -63,7 +65,8 @@ public final class RegistryGateway {
     connectionCounts[host] = connectionCounts[host].flatMap { $0 > 1 ? $0 - 1 : nil }
   }
 
-  /// Asks the API who is calling, and has the exchange forward or refuse the request.
+  /// Authenticates and authorizes the request with a TokenReview, and then makes the exchange
+  /// forward or reject it.
   func authorize(_ request: GatewayRequest, of exchange: GatewayExchange) {
     let exchange = LoopBound(exchange, on: loop)
     Task(executorPreference: loop) { [client, secret] in

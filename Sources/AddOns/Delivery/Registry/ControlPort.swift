@@ -6,7 +6,7 @@ import HTTP
 import Linux
 import Transport
 
-/// Serves `POST /collect` over HTTPS, to the cluster's administrators alone.
+/// Serves `POST /collect` over HTTPS, only to cluster administrators.
 final class ControlPort: HTTPServerDelegate {
   private let collector: RegistryGarbageCollector
   private var server: HTTPServer?
@@ -45,10 +45,10 @@ final class ControlPort: HTTPServerDelegate {
   }
 
   func requestClosed(on stream: HTTPStreamID) {
-    // The collection goes on, and its answer is dropped.
+    // The garbage collection continues, and its response is dropped.
   }
 
-  // MARK: - No calls
+  // MARK: - gRPC (not supported)
 
   func callOpened(_ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer)
     -> CallAdmission

@@ -25,13 +25,13 @@ public struct RegistryClient: Sendable {
     authorization = Bytes("Basic " + Base64.encode(Bytes("\(ServerRole.user):\(password)")))
   }
 
-  /// Has garbage collected now, and returns a sentence that says what was removed.
+  /// Triggers a garbage collection, and returns a summary of what was removed.
   public func collectGarbage() async throws -> String {
     try await send("POST", "\(Self.origin):\(ServerRole.controlPort)/collect").body.text
   }
 
-  /// Pushes an image of the folder under the path and tag of `name`. Blobs that the repository has
-  /// already are not sent again.
+  /// Pushes an image from the directory under the path and tag of `name`. Blobs that the repository
+  /// already has are skipped.
   public func push(_ image: StoredImage, of directory: ImageDirectory, as name: ImageReference)
     async throws
   {
@@ -47,7 +47,8 @@ public struct RegistryClient: Sendable {
     try await send("PUT", "\(repository)/manifests/\(name.version)", body: manifest, as: type)
   }
 
-  /// Each answer says where the upload goes on (OCI distribution, "Pushing a blob in chunks").
+  /// Uploads a blob. Each response has the URL for the next request (OCI distribution, "Pushing a
+  /// blob in chunks").
   private func upload(_ path: String, as digest: ContentDigest, to repository: String) async throws
   {
     func next(after response: HTTPResponse) -> String { response.fields["location"]?.text ?? "" }
@@ -59,7 +60,8 @@ public struct RegistryClient: Sendable {
     try await send("PUT", "\(next(after: response))&digest=\(digest)")
   }
 
-  /// Throws at a refusal, except at that of a HEAD, which has no text to tell.
+  /// Sends a request. Throws for an error status, except for HEAD, whose response has no error
+  /// message.
   @discardableResult
   private func send(
     _ method: Bytes, _ url: String, body: Bytes = Bytes(),

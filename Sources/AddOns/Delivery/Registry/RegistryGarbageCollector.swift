@@ -4,16 +4,16 @@ import EventLoop
 import ImageStoreCore
 import Linux
 
-/// Removes garbage while the registry serves, and never from under a push.
+/// Removes unused blobs while the registry is serving, without breaking pushes in progress.
 ///
-/// The writer is paused at a moment at which it changes no manifest. A blob that a client was told
-/// of before the pause is marked as used, and stays. A client that asks after the pause learns that
-/// the blob is gone, and uploads it. It is used on the loop's thread only.
+/// The writer is paused while it is not changing a manifest. A blob that was reported to a client
+/// before the pause is marked as used and is retained. A client that checks after the pause learns
+/// that the blob is missing, and uploads it. Use this class only on the event loop's thread.
 final class RegistryGarbageCollector {
-  /// On success this is a sentence that says what was removed.
+  /// On success, a summary of what was removed.
   typealias Outcome = Result<String, any Error>
 
-  /// The writer that runs now.
+  /// The running writer process.
   weak var writer: ServerProcess?
   private let storage: RegistryStorage
   private let retention: Retention
@@ -31,7 +31,7 @@ final class RegistryGarbageCollector {
     self.logger = logger
   }
 
-  /// Collects at the next safe moment. Callers who come before that share the collection.
+  /// Collects garbage as soon as it is safe. Calls before that time share one collection.
   func collect(completion: @escaping (Outcome) -> Void) {
     completions.append(completion)
     if completions.count == 1 { attempt(until: Machine.now() + Self.timeout) }

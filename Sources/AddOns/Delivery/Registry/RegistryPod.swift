@@ -4,8 +4,8 @@ public import EventLoop
 import JSON
 import Linux
 
-/// The first process of the registry's container. It runs the reader and the writer, starts them
-/// anew when their certificate is renewed, and collects garbage.
+/// The init process of the registry's container. It runs the reader and the writer, restarts them
+/// when their certificate is renewed, and collects garbage.
 public final class RegistryPod {
   private let loop: EventLoop
   private let logger: Logger
@@ -13,13 +13,14 @@ public final class RegistryPod {
   private let collector: RegistryGarbageCollector
   private let password: Bytes
   private var servers: [ServerRole: ServerProcess] = [:]
-  /// These servers were asked to end, and are finishing their requests.
+  /// The servers that were sent SIGTERM and are finishing their requests.
   private var terminating: Set<ServerRole> = []
   private var restartTimer: LoopTimer?
   private var isStopping = false
   private var failure: (any Error)?
 
-  /// A renewal replaces several files, and the servers should see them all at once.
+  /// The delay before a restart. A renewal replaces several files, and the servers must see all of
+  /// them.
   private static let debounceDelay = Duration.milliseconds(500)
 
   /// Throws if the password cannot be read, as outside of the add-on's pod.
@@ -31,8 +32,8 @@ public final class RegistryPod {
       storage: storage, retention: retention, loop: loop, logger: logger)
   }
 
-  /// Serves until SIGTERM, and throws if a server ends unasked. Without an interval, garbage is
-  /// collected on demand only.
+  /// Serves until SIGTERM. Throws if a server exits unexpectedly. Without an interval, garbage is
+  /// collected only on demand.
   public func run(collectingEvery interval: Duration?) throws {
     // A pod that was deleted by force may still be writing.
     let lock = try Files.open(PodLayout.storage, [.read, .directory])
@@ -57,7 +58,8 @@ public final class RegistryPod {
     try lock.unlock()
   }
 
-  /// The writer checks the hash at each request. A random password needs no costly one.
+  /// Writes the password hash with a low cost: the writer checks it for each request, and the
+  /// password is random.
   private func hashPassword() throws {
     let input = try Files.open(PodLayout.password, .read)
     var specification = ProcessSpecification(
@@ -77,7 +79,8 @@ public final class RegistryPod {
     collector.writer = servers[.writer]
   }
 
-  /// A full volume may prevent a repair, and the registry has to start so that room can be made.
+  /// Repairs the storage, and only logs failures. A full volume may prevent a repair, and the
+  /// registry must start so that space can be freed.
   private func repairStorage() {
     do {
       for path in try storage.repair() {

@@ -3,13 +3,15 @@ import Cryptography
 import ImageStoreCore
 import Linux
 
-/// docker-registry writes links and manifests in place. A kill can therefore empty a link that
-/// earlier images need, or leave half a manifest that the next push takes for a whole one.
+/// docker-registry writes links and manifests in place. If it is killed, it can leave an empty link
+/// that earlier images need, or a partial manifest that the next push treats as complete.
 extension RegistryStorage {
-  /// The server takes no larger manifest. Larger blobs come by a rename, and so are always whole.
+  /// The largest manifest that the server accepts. Larger blobs are renamed into place, so they are
+  /// always complete.
   private static let manifestBytesMax: UInt64 = 4 << 20
 
-  /// Mends what a killed writer has left, and returns the paths of it. No writer may be running.
+  /// Repairs the incomplete files of a killed writer, and returns their paths. No writer may be
+  /// running.
   func repair() throws -> [String] {
     let links = try links().filter { Files.exists($0.link) }
     var torn = try links.filter { try isEmpty($0.link) }.map { ($0.link, $0.digest) }
@@ -20,7 +22,7 @@ extension RegistryStorage {
     for (link, digest) in torn {
       try Files.replace(link, with: Bytes(digest.description), mode: 0o644)
     }
-    // A blob gets its first link only when it is whole.
+    // A blob gets its first link only when it is complete.
     let linked = Set(links.map(\.digest))
     let partial = try blobs().filter { try !linked.contains($0.digest) && !isComplete($0) }
     for blob in partial { try Files.removeTree(blob.path) }

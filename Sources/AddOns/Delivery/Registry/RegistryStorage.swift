@@ -5,7 +5,7 @@ import Linux
 
 /// The files of docker-registry's driver `filesystem`. A file `link` holds a digest as text.
 ///
-///     blobs/sha256/XX/HEX/data                       its time is that of the blob's last use
+///     blobs/sha256/XX/HEX/data                       its mtime is the blob's last use
 ///     repositories/NAME/_layers/sha256/HEX/link
 ///     repositories/NAME/_manifests/revisions/sha256/HEX/link
 ///     repositories/NAME/_manifests/tags/TAG/current/link
@@ -13,7 +13,7 @@ import Linux
 struct RegistryStorage {
   private let root: String
 
-  /// A folder that is named after a digest.
+  /// A directory that is named after a digest.
   struct Entry {
     let digest: ContentDigest
     let path: String
@@ -26,7 +26,7 @@ struct RegistryStorage {
     root = directory + "/docker/registry/v2"
   }
 
-  /// Notes on disk that a client counts on this blob, so that the next pod knows it too.
+  /// Records on disk that a client relies on this blob, so that the record survives a pod restart.
   func markUsed(_ digest: ContentDigest) throws(Errno) {
     guard Files.exists(blob(digest).data) else { return }
     let (seconds, rest) = Machine.wallTime().milliseconds.quotientAndRemainder(dividingBy: 1000)
@@ -49,8 +49,8 @@ struct RegistryStorage {
     return inventory
   }
 
-  /// Removes blobs, and returns how many bytes they had. Their links go first, so that an
-  /// interruption leaves no link that leads nowhere.
+  /// Removes blobs, and returns their total size in bytes. Their links are removed first, so that
+  /// an interruption leaves no dangling link.
   func remove(_ garbage: Set<ContentDigest>) throws -> UInt64 {
     guard !garbage.isEmpty else { return 0 }
     for entry in try links() where garbage.contains(entry.digest) {
@@ -74,21 +74,21 @@ struct RegistryStorage {
     try children(of: root + "/blobs/sha256").flatMap(entries).filter { Files.exists($0.data) }
   }
 
-  /// Lists the folders of all links but the tags' current ones, those of manifests first.
+  /// Lists the directories of all links except the tags' current links. Manifest links come first.
   func links() throws -> [Entry] {
     let directories =
       try tags().map { $0 + "/index/sha256" } + repositories().map { $0 + "/_layers/sha256" }
     return try revisions() + directories.flatMap(entries)
   }
 
-  /// Lists the folders of all repositories' tags.
+  /// Lists the directories of all repositories' tags.
   func tags() throws -> [String] {
     try repositories().flatMap { try children(of: $0 + "/_manifests/tags") }
   }
 
   func currentLink(of tag: String) -> String { tag + "/current/link" }
 
-  /// Lists all that a tag has named, the oldest first.
+  /// Lists every digest that a tag has referred to, oldest first.
   func history(of tag: String) throws -> [(digest: ContentDigest, since: WallTime)] {
     try entries(in: tag + "/index/sha256").filter { Files.exists($0.link) }
       .map { (digest: $0.digest, since: try time(of: $0.link)) }.sorted { $0.since < $1.since }
@@ -102,7 +102,8 @@ struct RegistryStorage {
     try repositories().flatMap { try entries(in: $0 + "/_manifests/revisions/sha256") }
   }
 
-  /// A repository's name may have slashes, and none of its parts begins with an underscore.
+  /// Lists the repositories recursively. A repository's name may contain slashes, and no component
+  /// starts with an underscore.
   private func repositories(below directory: String? = nil) throws -> [String] {
     let directory = directory ?? root + "/repositories"
     let inner = try children(of: directory).filter { !$0.hasPrefix(directory + "/_") }

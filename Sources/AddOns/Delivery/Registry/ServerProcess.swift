@@ -20,7 +20,7 @@ final class ServerProcess {
     var specification = ProcessSpecification(
       "/usr/bin/docker-registry", ["serve", configurationFile])
     specification.descriptors = [nil, pipe.writer.rawValue, pipe.writer.rawValue]
-    // It would take a Service's variables, such as REGISTRY_PORT, for settings.
+    // docker-registry would interpret a Service's variables, such as REGISTRY_PORT, as settings.
     specification.environment = []
     process = try Process.spawn(specification)
     log = pipe.takeReader()
@@ -31,8 +31,8 @@ final class ServerProcess {
     }
   }
 
-  /// Asks the process to stand still. Once all its threads do, this returns true, and `requests`
-  /// has all that it has logged. Its clients just wait meanwhile.
+  /// Sends SIGSTOP. Returns true once all threads have stopped; `requests` then includes everything
+  /// that the process has logged. Its clients wait in the meantime.
   func pause() throws -> Bool {
     try process.signal(.stop)
     let threads = try Files.list("/proc/\(process.pid)/task").compactMap { Int32($0) }
@@ -47,7 +47,7 @@ final class ServerProcess {
     try process.signal(.continue)
   }
 
-  /// Reads all that is in the pipe now.
+  /// Reads all available data from the log pipe.
   func readLog() throws(Errno) {
     do throws(Errno) {
       while case let bytes = try log.read(64 << 10), !bytes.isEmpty { handleLog(bytes) }

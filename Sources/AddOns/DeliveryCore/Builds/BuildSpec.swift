@@ -1,15 +1,15 @@
 import Base
 
-/// Says how an image is built from a folder, and what it is called.
+/// Specifies how an image is built from a directory, and the image's name.
 public struct BuildSpec: Hashable, Sendable {
-  /// The image lands in the cluster's registry as `NAMESPACE/repository`.
+  /// The image is pushed to the cluster's registry as `NAMESPACE/repository`.
   public var repository: String
   public var tag = "latest"
-  /// This path is absolute, or relative to the folder.
+  /// The Dockerfile's path, absolute or relative to the build context.
   public var dockerfile = "Dockerfile"
   /// The values of the Dockerfile's `ARG`s.
   public var arguments: [String: String] = [:]
-  /// The build ends with this stage of the Dockerfile, or else with its last.
+  /// The Dockerfile stage to build. The default is the last stage.
   public var target: String?
   public var ignoresCache = false
 
@@ -17,7 +17,8 @@ public struct BuildSpec: Hashable, Sendable {
     self.repository = repository
   }
 
-  /// Returns whether a text can name a build secret. These are the valid keys of a Secret.
+  /// Returns whether a string is a valid build secret ID. The rules are those for the keys of a
+  /// Secret.
   public static func isSecretID(_ text: String) -> Bool {
     text.contains { $0 != "." }
       && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }

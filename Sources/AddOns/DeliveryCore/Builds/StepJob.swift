@@ -1,13 +1,13 @@
 public import JSON
 import KubeClientCore
 
-/// A Job whose containers run once, one after the other, without any right in the API.
+/// A Job whose containers run once, in sequence, without any API permissions.
 public struct StepJob: Sendable {
   private let step: String
   private let containers: [JSONValue]
-  /// The pod is stopped after so long. Without a value it may run for ever.
+  /// The time after which the pod is stopped, or nil for no limit.
   public var timeoutSeconds: Int64?
-  /// This Secret is the volume `git`.
+  /// The Secret for the volume `git`.
   public var gitSecret: String?
   /// The Secret whose keys are build secrets.
   var buildSecret: String?
@@ -15,18 +15,18 @@ public struct StepJob: Sendable {
   public var pullSecrets: [String] = []
   /// The claim for the volume `layers`. Without one, nothing is cached.
   public var cacheClaim: String?
-  /// The Job and its pod get these labels too.
+  /// Additional labels for the Job and its pod.
   public var labels: JSONValue = [:]
 
-  /// A container sees a volume only if it asks for it, and then as the folder `/NAME`.
+  /// A volume that a container can request. It is mounted at `/NAME`.
   public enum Volume: String, CaseIterable, Sendable {
-    /// The source lies in `/work/source`.
+    /// Contains the source in `/work/source`.
     case work
-    /// Buildah keeps its layers here.
+    /// Contains buildah's layers.
     case layers
-    /// It has the `token` and the `ca.crt` for the registry's gateway.
+    /// Contains the `token` and the `ca.crt` for the registry gateway.
     case registry
-    /// It has the credentials for the git repository.
+    /// Contains the credentials for the Git repository.
     case git
     /// The files of `buildSecret` and of `pullSecrets`.
     case secrets, logins
@@ -51,8 +51,8 @@ public struct StepJob: Sendable {
       "metadata": metadata,
       "spec": [
         "backoffLimit": 0, "podFailurePolicy": ["rules": [drains]],
-        // The pod's own deadline comes first and keeps its log. This one is for a pod that never
-        // starts.
+        // The pod's own deadline expires first and preserves its log. This deadline covers a pod
+        // that never starts.
         "activeDeadlineSeconds": deadline(plus: 60),
         "template": ["metadata": metadata, "spec": pod(on: toolbox.nodes)],
       ],
@@ -109,7 +109,7 @@ public struct StepJob: Sendable {
       return sources.isEmpty ? ["emptyDir": [:]] : ["projected": ["sources": .array(sources)]]
     case .git:
       guard let gitSecret else { return ["emptyDir": [:]] }
-      // ssh refuses a key that others can read.
+      // ssh rejects a key that other users can read.
       return ["secret": ["secretName": .string(gitSecret), "defaultMode": 0o400]]
     case .registry:
       let token: JSONValue = ["path": "token", "audience": .string(GatewayRequest.audience)]

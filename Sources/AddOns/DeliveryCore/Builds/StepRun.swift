@@ -1,18 +1,18 @@
 public import JSON
 import KubeClientCore
 
-/// How far a step has come.
+/// The progress or result of a step.
 public enum StepOutcome: Hashable, Sendable {
-  /// The text says what the step waits for, if that is anything but its own work.
+  /// The step is running. `waitingFor` is the reason if it is blocked.
   case running(waitingFor: String?)
   case succeeded
   case failed(reason: String, lastLines: String? = nil)
 }
 
-/// A `StepJob` as the API shows it.
+/// The observed state of a `StepJob`.
 public struct StepRun: Sendable {
   private let job: JSONValue
-  /// This is the Job's newest pod, or null. It has several only after a drain.
+  /// The Job's newest pod, or null. A Job has several pods only after a drain.
   private let pod: JSONValue
 
   /// `pods` may include those of other Jobs.
@@ -28,7 +28,7 @@ public struct StepRun: Sendable {
 
   public var podName: String? { pod.at("metadata", "name").string }
 
-  /// These containers have a log, in the order of their start. Sidecars are left out.
+  /// The containers that have a log, in start order, excluding sidecars.
   public var startedContainers: [String] {
     statuses.filter { $0.at("state", "waiting").isNull }.compactMap { $0["name"]?.string }
   }

@@ -4,10 +4,10 @@ public import JSON
 import KubeClientCore
 
 extension Toolbox {
-  /// Makes a container that runs a shell script without any capability.
+  /// Returns a container that runs a shell script without any capabilities.
   ///
-  /// Users' texts belong into `variables`, never into the script. The script leaves its result in
-  /// the file `$RESULT`.
+  /// Pass user input in `variables`, never in the script. The script writes its result to the file
+  /// `$RESULT`.
   public func container(
     _ name: String, script: String, variables: [String: String] = [:],
     volumes: [StepJob.Volume] = []
@@ -22,14 +22,14 @@ extension Toolbox {
     ]
   }
 
-  /// This container unpacks the tar on its standard input into `/work`.
+  /// The container that unpacks the tar archive on its standard input into `/work`.
   public var receiver: JSONValue {
     container("receive", script: "tar -xmf - -C /work", volumes: [.work])
       .merging(["stdin": true, "stdinOnce": true])
   }
 
-  /// Makes the container `build`, which builds a folder of the source and pushes the image. Its
-  /// result is a `BuildResult`.
+  /// Returns the container `build`, which builds a directory of the source and pushes the image.
+  /// Its result is a `BuildResult`.
   public func builder(of spec: BuildSpec, directory: String = ".", namespace: String) -> JSONValue {
     let variables = [
       "KEELSON": program ?? "", "REGISTRIES": registries,
@@ -41,7 +41,8 @@ extension Toolbox {
       volumes: [.work, .layers, .registry, .secrets, .logins])
     return builder.merging([
       "args": .array(flags.map(JSONValue.verbatim)),
-      // With these, buildah maps the pod's users into a user namespace, and enters the image.
+      // buildah needs these to map the pod's users into a user namespace and to chroot into the
+      // image.
       "securityContext": [
         "capabilities": ["add": ["SETUID", "SETGID", "SETFCAP", "SYS_CHROOT"]],
         "seccompProfile": ["type": "Localhost", "localhostProfile": "keelson.dev/builds"],
@@ -49,7 +50,7 @@ extension Toolbox {
     ])
   }
 
-  /// Tells buildah where images come from, in the format of containers-registries.conf(5).
+  /// buildah's registry configuration, in the format of containers-registries.conf(5).
   private var registries: String {
     let own = """
       unqualified-search-registries = ["docker.io"]

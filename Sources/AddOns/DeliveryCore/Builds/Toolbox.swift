@@ -3,16 +3,16 @@ public import JSON
 public import KubeClientCore
 import Objects
 
-/// The image with git, buildah and curl, and the facts that Jobs need to run it.
+/// The image with git, buildah and curl, and the information that Jobs need to run it.
 ///
 /// The add-on `pipelines` publishes it in a ConfigMap that every user may read.
 public struct Toolbox: Hashable, Sendable {
   let image: String
-  /// Only these nodes have the image.
+  /// The nodes that have the image.
   let nodes: [String]
-  /// Builds pull Docker Hub's images from this URL instead.
+  /// The URL of a mirror from which builds pull Docker Hub images.
   let mirror: String?
-  /// The name of Keelson's program in the image; nil if an earlier release has made the image.
+  /// The name of the Keelson executable in the image; nil if an earlier release built the image.
   public let program: String?
 
   public static let outdated =
@@ -21,9 +21,9 @@ public struct Toolbox: Hashable, Sendable {
   public static let namespace = "keelson-pipelines"
   public static let address = ObjectAddress(
     "v1", "ConfigMap", namespace: namespace, name: "toolbox")
-  /// Jobs reach the registry by this Service.
+  /// The host name of the Service through which Jobs reach the registry.
   public static let gateway = "gateway.\(namespace).svc"
-  /// All Jobs and pods that run the toolbox have this label. Its value names their step.
+  /// The label on all Jobs and pods that run the toolbox. Its value is the step name.
   public static let label = "keelson.dev/pipeline-step"
 
   public init(image: String, nodes: [String], mirror: String?, program: String?) {
@@ -33,7 +33,7 @@ public struct Toolbox: Hashable, Sendable {
     self.mirror = mirror
   }
 
-  /// Fails if the ConfigMap has another format than this version writes.
+  /// Returns nil if the ConfigMap's format differs from the one that this version writes.
   public init?(configMap: JSONValue) {
     let data = configMap.at("data")
     guard data["format"] == "1", let image = data["image"]?.string,
@@ -44,7 +44,8 @@ public struct Toolbox: Hashable, Sendable {
       program: data["program"]?.string)
   }
 
-  /// Returns the claim for a namespace's build cache. It cannot follow the add-on to another host.
+  /// Returns the claim for a namespace's build cache. Its name depends on the host, because the
+  /// volume cannot move with the add-on.
   public func cacheClaim(in namespace: String) -> ObjectAddress {
     let host = String(CRC32C.checksum(Bytes(nodes.first ?? "")), radix: 16)
     return ObjectAddress(

@@ -2,7 +2,7 @@ import Base
 import JSON
 import KubeClientCore
 
-/// The part of a stage that makes one layer. Its variables are expanded.
+/// The part of a stage that creates one layer. Its variables are expanded.
 public struct BuildStep: Sendable {
   public let line: Int
   /// The instruction as written, for the log.
@@ -61,7 +61,8 @@ public struct BuildStep: Sendable {
     /// The mode, if it is written like `u+x`.
     public var symbolicMode: String? { mode.flatMap { Int($0, radix: 8) == nil ? $0 : nil } }
 
-    /// Whether it has a flag that buildah 1.28 does not know.
+    /// Whether the instruction has a flag that buildah 1.28 does not support, so that Keelson must
+    /// select the files.
     public var needsSelection: Bool { keepsParents || !excludes.isEmpty || symbolicMode != nil }
 
     public func instruction(copying paths: [String]) -> String {

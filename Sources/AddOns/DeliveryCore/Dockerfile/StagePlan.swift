@@ -208,7 +208,7 @@ public struct StagePlan: Sendable {
   }
 }
 
-/// The paths of `COPY` and `--mount`, which cannot lead above their root.
+/// The paths of `COPY` and `--mount`, which cannot escape their root.
 public enum ContextPath {
   public static func parts(of path: String) -> [String] {
     path.split(byte: "/").reduce(into: []) { parts, part in

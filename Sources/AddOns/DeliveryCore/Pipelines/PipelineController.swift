@@ -5,7 +5,7 @@ public import KubeClientCore
 public import Objects
 public import ReconcilerKit
 
-/// Watches each pipeline's repository, and leads its releases through their stages.
+/// Watches each pipeline's repository, and moves its releases through their stages.
 public struct PipelineController: Controller, Sendable {
   public let collections: [FollowedCollection] = [
     Pipeline.collection, Release.collection, .toolboxes, .jobs, .pods, .deployments,

@@ -5,8 +5,8 @@ import KubeClientCore
 
 /// The next writes for one pipeline: its watcher, a release of each new commit, and its status.
 ///
-/// The watcher is a Job that ends when it has news, so it needs no right in the API to tell them.
-/// Then the next one takes its place.
+/// The watcher is a Job that exits when it sees a new commit, so it needs no API permissions to
+/// report it. A new watcher then replaces it.
 struct PipelinePlan {
   private(set) var writes: [APIWrite] = []
   private(set) var wakeTime: WallTime?
@@ -14,17 +14,17 @@ struct PipelinePlan {
   private let releases: [Release]
   private var watch: Watch
 
-  /// The part of the status that the watchers hand on to each other.
+  /// The part of the status that persists from one watcher to the next.
   private struct Watch {
-    /// This counts the watchers, and names the present one.
+    /// The sequence number of the current watcher, which is part of its name.
     var round: Int64
-    /// The branch was at this commit when it was last seen.
+    /// The last observed commit of the branch.
     var commit: String?
-    /// The last watcher has failed with these words.
+    /// The error message of the last watcher, if it failed.
     var failure: String?
   }
 
-  /// Watchers that fail one after the other begin at least so far apart.
+  /// The minimum interval between the starts of consecutively failing watchers.
   private static let retryMilliseconds: Int64 = 10_000
 
   private var pipeline: Pipeline { view.pipeline }
@@ -56,7 +56,8 @@ struct PipelinePlan {
     case .running: break
     case .succeeded:
       let (commit, newest) = (run.result(of: "watch"), releases.last)
-      // A hook may have been quicker, or the last plan was cut short behind this write.
+      // A hook may have created the release already, or the last plan was interrupted after this
+      // write.
       if ![watch.commit, newest?.revision, newest?.status.commit?.id].contains(commit) {
         writes.append(pipeline.startRelease(of: commit, after: releases))
       }
@@ -93,14 +94,15 @@ struct PipelinePlan {
     guard pipeline.pollSeconds > 0, !watchers.contains(where: { $0.name == watcherName }) else {
       return
     }
-    // A first failure is news at once. After it, any commit is news, and further failures are not.
+    // The first failure is reported immediately. After a failure, any commit is reported, and
+    // further failures are retried.
     let job =
       watch.failure == nil
       ? view.jobs.watch(known: watch.commit, tries: 1) : view.jobs.watch(known: nil, tries: 10)
     writes.append(view.create(job, named: watcherName, owner: pipeline.object))
   }
 
-  /// The status repeats that of the newest release that has begun.
+  /// Returns the pipeline's status, which mirrors that of the newest started release.
   private func status(problem: String?) -> JSONValue {
     let shown = releases.last { $0.status.phase != .pending }
     let message = problem.map { "cannot watch the repository: \($0)" } ?? shown?.status.message

@@ -3,7 +3,7 @@ import ControllerRuntimeCore
 import JSON
 import KubeClientCore
 
-/// One pipeline and the objects around it, at the time of a decision.
+/// One pipeline and its related objects, at the time of a decision.
 struct PipelineView {
   let pipeline: Pipeline
   let toolbox: Toolbox
@@ -44,7 +44,8 @@ struct PipelineView {
       job.fields(with: toolbox).merging(owner.ownerMetadata))
   }
 
-  /// All Events are about the pipeline, so that `kubectl describe` tells its whole story.
+  /// Returns an Event about the pipeline. All Events refer to it, so that `kubectl describe` shows
+  /// the full history.
   func event(_ reason: String, _ message: String, isWarning: Bool) -> APIWrite {
     .event(about: pipeline.object, reason: reason, message: message, isWarning: isWarning, at: now)
   }

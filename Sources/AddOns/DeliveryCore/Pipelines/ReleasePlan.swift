@@ -5,13 +5,13 @@ import KubeClientCore
 ///
 ///     build -> test ... -> deliver -> [approve] -> [deploy] -> Succeeded
 ///
-/// Any stage may end it as Failed or Superseded. A plan moves one stage at most, so each stage
-/// begins from a stored status.
+/// Any stage may end the release as Failed or Superseded. A plan advances by at most one stage, so
+/// each stage starts from a stored status.
 struct ReleasePlan {
   private(set) var writes: [APIWrite] = []
   private var release: Release
   private let view: PipelineView
-  /// The API has refused the last plan with these words.
+  /// The reason why the API server rejected the last plan.
   private let rejection: String?
 
   init(
@@ -74,7 +74,7 @@ struct ReleasePlan {
       let command = "keelson pipeline approve \(release.name) -n \(view.pipeline.namespace)"
       return release.isApproved
         ? .succeeded : .running(waitingFor: "waiting for approval; run: \(command)")
-    // The stage's start is stored first, since older releases give way when they see it.
+    // The stage's start is stored first, because older releases are superseded when they see it.
     case .deploy: return record.phase == .pending ? .running(waitingFor: nil) : deploy()
     }
     let name = release.object.jobName(for: stage.name)
@@ -143,7 +143,7 @@ struct ReleasePlan {
     return workload.outcome(of: image, in: container)
   }
 
-  // MARK: - The end
+  // MARK: - Completion
 
   private mutating func supersede(by successor: String) {
     let open = release.status.stages.firstIndex { $0.startTime != nil && $0.endTime == nil }

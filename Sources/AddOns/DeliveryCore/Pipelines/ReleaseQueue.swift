@@ -1,7 +1,7 @@
-/// Decides how the releases of one pipeline give way to each other.
+/// Decides which releases of one pipeline run, wait, are superseded or expire.
 ///
-/// One builds and tests at a time, the oldest first. One that waits for approval or for its rollout
-/// holds up nobody, so that a mended version can overtake it.
+/// Only one release builds and tests at a time, oldest first. A release that waits for approval or
+/// for its rollout blocks no other, so that a fixed version can supersede it.
 struct ReleaseQueue {
   private let releases: [Release]
   private let historyLimit: Int
@@ -10,11 +10,11 @@ struct ReleaseQueue {
     case proceed
     case waiting(String)
     case superseded(by: String)
-    /// The release is too old to be kept.
+    /// The release is beyond the history limit.
     case expired
   }
 
-  /// The releases come oldest first.
+  /// `releases` must be sorted oldest first.
   init(_ releases: [Release], keeping historyLimit: Int) {
     self.releases = releases
     self.historyLimit = historyLimit
@@ -23,7 +23,7 @@ struct ReleaseQueue {
   func decision(at index: Int) -> Decision {
     let (status, newer) = (releases[index].status, releases[(index + 1)...])
     if status.isIdle, newer.count(where: \.status.isIdle) >= historyLimit {
-      // The last success is the record of what runs.
+      // The last successful release is retained, because it records what is running.
       let isLive = status.phase == .succeeded && !newer.contains { $0.status.phase == .succeeded }
       if !isLive { return .expired }
     }

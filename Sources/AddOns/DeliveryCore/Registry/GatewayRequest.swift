@@ -2,14 +2,15 @@ public import Base
 public import HTTP
 public import JSON
 
-/// A pod's request to the registry's gateway, which stands in for the registry's one password.
+/// A pod's request to the registry gateway, which authenticates pods so that they do not need the
+/// registry's password.
 ///
-/// The pod proves its namespace by a token. It may pull every image, as it may run every image,
-/// and push to the repositories below `NAMESPACE/`. It may neither delete nor list repositories.
+/// The pod proves its namespace with a token. It may pull any image, because it may run any image,
+/// and push to the repositories under `NAMESPACE/`. It may not delete or list repositories.
 public struct GatewayRequest: Sendable {
   private let head: HTTP1RequestHead
 
-  /// A token for this audience is of no use at the API server.
+  /// The token audience. The API server does not accept tokens for this audience.
   public static let audience = "keelson.dev/registry"
 
   private static let forwardedFields: Set<Bytes> = [
@@ -17,7 +18,7 @@ public struct GatewayRequest: Sendable {
     "transfer-encoding",
   ]
 
-  /// The gateway answers a request by itself.
+  /// An error response from the gateway itself.
   public struct Rejection: Error, Hashable, Sendable {
     public let status: StatusCode
     let message: String
@@ -27,7 +28,8 @@ public struct GatewayRequest: Sendable {
       self.message = message
     }
 
-    /// The whole answer, with an error as the OCI distribution specification has it.
+    /// The complete HTTP response, with an error in the format of the OCI distribution
+    /// specification.
     public var encoded: Bytes {
       let body: JSONValue = ["errors": [["code": "DENIED", "message": .string(message)]]]
       let fields: HeaderFields = [
@@ -44,7 +46,7 @@ public struct GatewayRequest: Sendable {
     self.head = head
   }
 
-  /// Returns the TokenReview that tells who is calling. The token comes as the password.
+  /// Returns the TokenReview that identifies the caller. The token is sent as the password.
   public func review() throws(Rejection) -> JSONValue {
     let words = head.fields["authorization"]?.text.split(byte: " ") ?? []
     guard words.count == 2, words[0] == "Basic", let login = Base64.decode(String(words[1])),
@@ -58,7 +60,7 @@ public struct GatewayRequest: Sendable {
     ]
   }
 
-  /// Throws unless the answered review names a caller who may make this request.
+  /// Throws unless the completed review identifies a caller that may make this request.
   public func authorize(by review: JSONValue) throws(Rejection) {
     let status = review["status"]
     let user = status?["user"]?["username"]?.string?.split(byte: ":") ?? []
@@ -80,7 +82,8 @@ public struct GatewayRequest: Sendable {
     }
   }
 
-  /// Returns the head that goes to the registry, which then takes no further request.
+  /// Returns the request head for the registry. It closes the connection, so that no further
+  /// request can follow.
   public func forwardedHead(password: Bytes) -> Bytes {
     var fields = HeaderFields(head.fields.filter { Self.forwardedFields.contains($0.name) })
     let login = Base64.encode(Bytes("\(ServerRole.user):\(password.text)"))
@@ -91,15 +94,14 @@ public struct GatewayRequest: Sendable {
     return buffer.take()
   }
 
-  /// Frames a part of the body as the head has announced it. Nil stands for the body's end.
+  /// Frames a part of the body as the head specifies. Nil marks the end of the body.
   public func write(_ part: Bytes?, into buffer: inout ByteBuffer) {
     guard head.fields["transfer-encoding"] != nil else { return buffer.write(part ?? Bytes()) }
     guard let part else { return HTTP1Writer.writeLastChunk(into: &buffer) }
     HTTP1Writer.writeChunk(part, into: &buffer)
   }
 
-  /// The parts of the repository's name. There are none if the registry might read the path in
-  /// another way than this code does.
+  /// The components of the repository name. Empty if the registry might parse the path differently.
   private var repository: [Substring] {
     let path = head.target.text.prefix { $0 != "?" }
     let parts = path.split(byte: "/", omittingEmptySubsequences: false).dropFirst(2)

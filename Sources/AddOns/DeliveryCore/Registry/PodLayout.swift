@@ -1,14 +1,14 @@
-/// The places at which the registry's container has its volumes.
+/// The mount paths of the volumes in the registry's container.
 public enum PodLayout {
   /// The claim, which holds the images.
   public static let storage = "/var/lib/registry"
-  /// The host's folder with `serving.crt`, `serving.key` and `ca.crt`.
+  /// The host directory with `serving.crt`, `serving.key` and `ca.crt`.
   public static let certificates = "/etc/registry/tls"
   /// The add-on's Secret.
   public static let secret = "/etc/registry/secret"
   public static let password = secret + "/password"
-  /// A folder in memory, for the servers' configurations and htpasswd's temporary file.
+  /// An in-memory directory for the servers' configurations and htpasswd's temporary file.
   public static let scratch = "/tmp"
-  /// The writer reads the hash of the password here.
+  /// The file from which the writer reads the password hash.
   public static let passwordHash = scratch + "/htpasswd"
 }

@@ -1,6 +1,6 @@
 public import ImageStoreCore
 
-/// The reasons for which the registry's pod ends, or gives a collection up.
+/// An error that stops the registry's pod or aborts a garbage collection.
 public enum RegistryError: Error, Hashable, CustomStringConvertible {
   case programFailed(String, status: Int32)
   case unreadableManifest(ContentDigest)

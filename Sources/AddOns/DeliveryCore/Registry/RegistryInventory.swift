@@ -2,13 +2,13 @@ public import Base
 public import ImageStoreCore
 import JSON
 
-/// The contents of a registry's storage, and the rule that says which of them are garbage.
+/// The contents of a registry's storage, and the rule that determines which of them are garbage.
 ///
-/// All repositories share their blobs, so a digest that one of them needs is kept for all.
+/// All repositories share their blobs, so a digest that any repository needs is retained for all.
 public struct RegistryInventory: Sendable {
-  /// Every layer, configuration and manifest is here, with the time of its last use.
+  /// The time of last use of every layer, configuration and manifest.
   public var blobs: [ContentDigest: WallTime] = [:]
-  /// The manifests and indexes that can be pulled, each with the digests that it names.
+  /// The manifests and indexes that can be pulled, each with the digests that it references.
   public var manifests: [ContentDigest: [ContentDigest]] = [:]
   public var tags: [Tag] = []
 
@@ -16,7 +16,7 @@ public struct RegistryInventory: Sendable {
     let current: ContentDigest?
     let history: [(digest: ContentDigest, since: WallTime)]
 
-    /// `history` has all that the tag has named, the oldest first.
+    /// `history` lists every digest that the tag has referred to, oldest first.
     public init(current: ContentDigest?, history: [(digest: ContentDigest, since: WallTime)]) {
       self.current = current
       self.history = history
@@ -25,7 +25,8 @@ public struct RegistryInventory: Sendable {
 
   public init() {}
 
-  /// Returns the blobs and manifests that nobody needs. Requests under way name those `inUse`.
+  /// Returns the unneeded blobs and manifests. `inUse` contains the digests of requests in
+  /// progress.
   public func garbage(
     under retention: Retention, inUse: Set<ContentDigest>, at now: WallTime
   ) -> Set<ContentDigest> {
@@ -41,7 +42,7 @@ public struct RegistryInventory: Sendable {
     return Set(blobs.keys).subtracting(needed)
   }
 
-  /// A manifest counts as used until the moment at which a tag has left it.
+  /// The time of last use of each blob. A manifest counts as used until a tag moves away from it.
   private var lastUses: [ContentDigest: WallTime] {
     let untagTimes = tags.flatMap { tag in
       zip(tag.history, tag.history.dropFirst()).map { ($0.digest, $1.since) }
@@ -49,8 +50,8 @@ public struct RegistryInventory: Sendable {
     return blobs.merging(untagTimes, uniquingKeysWith: max)
   }
 
-  /// Lists the digests that a manifest or an index names. It throws unless all are understood,
-  /// since a blob that is overlooked here would be removed.
+  /// Lists the digests that a manifest or an index references. Throws unless all can be parsed,
+  /// because a missed blob would be removed.
   public static func references(
     of manifest: ContentDigest, in text: Bytes
   ) throws(RegistryError) -> [ContentDigest] {
@@ -66,13 +67,14 @@ public struct RegistryInventory: Sendable {
   }
 }
 
-/// Says how long a registry keeps what no tag leads to.
+/// Specifies how long a registry retains data that no tag refers to.
 public struct Retention: Sendable {
   private let pushWindow: Duration
   private let untagged: Duration?
 
-  /// A blob is kept for `pushWindow` after its last use, since the manifest of its push may still
-  /// come. A manifest without a tag is kept for `untagged` if that is longer, and for ever if nil.
+  /// A blob is retained for `pushWindow` after its last use, because the manifest of its push may
+  /// still arrive. An untagged manifest is retained for `untagged` if that is longer, and forever
+  /// if it is nil.
   public init(pushWindow: Duration, untagged: Duration?) {
     self.pushWindow = pushWindow
     self.untagged = untagged

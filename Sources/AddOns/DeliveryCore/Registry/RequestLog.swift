@@ -2,20 +2,21 @@ public import Base
 public import ImageStoreCore
 import JSON
 
-/// Follows the log of one docker-registry, to know what its clients are doing.
+/// Parses the log of one docker-registry to track its clients' requests.
 ///
-/// A server that checks passwords logs each request before it looks at the storage. So once it is
-/// paused and its log is read, nothing that it has told or is about to tell a client is unknown.
+/// A server that checks passwords logs each request before it accesses the storage. Once it is
+/// paused and its log is read, every request that it has served or is about to serve is therefore
+/// known.
 public struct RequestLog: Sendable {
   private var unfinishedLine: [UInt8] = []
   private var open: [String: Request] = [:]
-  /// This turns false once a request succeeds whose beginning was not logged.
+  /// Becomes false if a request succeeds whose start was not logged.
   public private(set) var isComplete = true
 
   public enum Effect: Hashable, Sendable {
-    /// A client has asked for this blob or manifest, or has brought it.
+    /// A client requested or uploaded this blob or manifest.
     case markUsed(ContentDigest)
-    /// This belongs in the pod's own log.
+    /// Write this message to the pod's own log.
     case log(String)
   }
 
@@ -43,13 +44,14 @@ public struct RequestLog: Sendable {
 
   public init() {}
 
-  /// The log does not say which blobs a manifest names, so none may be removed while this holds.
+  /// Whether a request is changing a manifest. No blob may be removed in that case, because the log
+  /// does not show which blobs the manifest references.
   public var isChangingManifest: Bool { open.values.contains(where: \.changesManifest) }
 
-  /// The requests under way name these digests.
+  /// The digests in the requests in progress.
   public var digestsInUse: Set<ContentDigest> { Set(open.values.flatMap(\.digests)) }
 
-  /// Takes the next bytes of the log, which may end anywhere.
+  /// Processes the next bytes of the log, which may end in the middle of a line.
   public mutating func receive(_ bytes: Bytes, at now: Instant, into effects: inout [Effect]) {
     open = open.filter { now - $0.value.seenAt < Self.requestTimeMax }
     let parts = bytes.array.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)

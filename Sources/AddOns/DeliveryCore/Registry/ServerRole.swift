@@ -1,24 +1,24 @@
 import ImageStoreCore
 public import JSON
 
-/// The registry's pod runs docker-registry twice over one storage, because one copy cannot give
-/// different rights to different clients.
+/// The role of a docker-registry process. The registry's pod runs two on one storage, because one
+/// process cannot give different permissions to different clients.
 public enum ServerRole: String, Sendable {
-  /// It serves pulls to the holders of the cluster's certificates, and is never paused.
+  /// Serves pulls to clients with a cluster certificate, and is never paused.
   case reader
-  /// It serves everything to those who know the password.
+  /// Serves all requests to clients that have the password.
   case writer
 
-  /// The password belongs to this user.
+  /// The user name for the password.
   public static let user = "keelson"
-  /// Beside the two servers, the pod takes orders to collect garbage at this port.
+  /// The port on which the pod accepts garbage collection requests.
   public static let controlPort: UInt16 = 5002
 
   public var port: UInt16 { self == .reader ? ClusterRegistry.pullPort : 5000 }
 
   /// Returns docker-registry's configuration. With the same `secret`, uploads outlive a restart.
   ///
-  /// It sets up no cache, which would go on telling of blobs that a collection has removed.
+  /// It configures no cache, which would keep reporting blobs that garbage collection has removed.
   public func configuration(secret: String) -> JSONValue {
     func file(_ name: String) -> JSONValue { .string("\(PodLayout.certificates)/\(name)") }
     let common: JSONValue = [

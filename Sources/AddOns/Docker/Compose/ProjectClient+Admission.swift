@@ -10,9 +10,10 @@ extension ProjectClient {
   /// The time for which a quota can still count a deleted object.
   static let quotaDelayMax = Duration.seconds(15)
 
-  /// Returns the reason why the server would refuse an object, after deleting the one it replaces.
+  /// Returns the reason why the server would reject an object, assuming that the object it replaces
+  /// is deleted first.
   func rejectionReason(of object: JSONValue, isReplacement: Bool) async -> String? {
-    // Its own name may be in use.
+    // Use a different name, because the object's own name may be in use.
     let dryRunObject = object.merging(["metadata": ["name": "compose-trial"]])
     do {
       try await client.create(dryRunObject, in: dryRunObject.address.collectionPath + "?dryRun=All")
@@ -54,12 +55,12 @@ extension ProjectClient {
   }
 }
 
-/// Kubernetes identifies a quota's refusal only by its message, such as
-/// `exceeded quota: small, requested: pods=1, used: pods=2, limited: pods=2`.
+/// Kubernetes identifies a quota rejection only by its message, such as `exceeded quota: small,
+/// requested: pods=1, used: pods=2, limited: pods=2`.
 extension APIFailure {
   var exceedsQuota: Bool { status == 403 && description.contains(bytes: "exceeded quota: ") }
 
-  /// Whether a quota refused an object, but would allow it in place of an equal one.
+  /// Whether a quota rejected an object, but would allow it as a replacement for an equal one.
   var isQuotaFull: Bool {
     let words = Array(description.split(byte: " ").drop { $0 != "used:" })
     guard exceedsQuota, words.count == 4 else { return false }

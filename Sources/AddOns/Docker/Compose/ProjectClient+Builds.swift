@@ -34,7 +34,7 @@ extension ProjectClient {
       guard let build = service.build, !done.contains(build),
         policy == .all || service.isAlwaysBuilt || images[build] == nil
       else { continue }
-      // People copy a project's compose file without its sources, and Docker pulls the image then.
+      // Users often copy a Compose file without the sources. Docker pulls the image in that case.
       if policy == .missing, let image = service.image, build.inlineDockerfile == nil,
         !Files.exists(build.dockerfilePath)
       {

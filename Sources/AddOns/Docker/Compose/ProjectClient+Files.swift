@@ -18,7 +18,8 @@ extension ProjectClient {
     try await remove([workload.address])
   }
 
-  /// Creates the placeholder, unless a quota has room for it only in place of the service's pods.
+  /// Creates the placeholder, unless a quota allows it only as a replacement for the service's
+  /// pods.
   func reserveFiles(ofActive workload: ServiceWorkload, before change: String) async throws {
     guard !workload.containers.isEmpty, let pod = workload.placeholder else { return }
     do {
@@ -56,7 +57,8 @@ extension ProjectClient {
     }
   }
 
-  /// Returns false if the placeholder must be created. One for other files is deleted.
+  /// Updates the placeholder. Returns false if it must be created. A placeholder for other files is
+  /// deleted.
   private func updatePlaceholder(_ pod: JSONValue) async throws -> Bool {
     guard let found = try await client.get(pod.address.path) else { return false }
     guard found.isPlaceholder(like: pod) else {

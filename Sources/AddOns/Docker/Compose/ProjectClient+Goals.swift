@@ -7,7 +7,7 @@ import Linux
 import Objects
 
 extension ProjectClient {
-  /// Waits for a goal. An error starts with `location`.
+  /// Waits until a service reaches a goal. Error messages start with `location`.
   func waitFor(_ goal: Goal, at location: String, named name: String? = nil) async throws {
     let deadline = Machine.now() + min(goal.healthTimeout ?? timeout, timeout)
     var interval = goal.failureLimit?.time ?? timeout
@@ -34,7 +34,7 @@ extension ProjectClient {
     }
   }
 
-  /// Waits for a controller to create the missing pod, and fails if the server refuses that pod.
+  /// Waits for a controller to create the missing pod. Fails if the server rejects that pod.
   private func awaitPod(of goal: Goal) async throws -> Goal.Progress {
     let progress = try await progress(of: goal, within: Self.quotaDelayMax) { $0 != .missingPod }
     guard progress == .missingPod else { return progress }
@@ -47,7 +47,8 @@ extension ProjectClient {
       ?? progress
   }
 
-  /// Returns the message of a health check that has failed so often. Only Events have that count.
+  /// Returns the message of a health check that has failed at least `count` times. Only Events have
+  /// that count.
   private func checkFailure(of goal: Goal, atLeast count: Int64) async throws -> String? {
     for pod in try await client.list(path("pods", of: [goal.service]))
     where pod.condition("Ready")["status"] != "True" && !pod.isBeingDeleted {
@@ -65,7 +66,7 @@ extension ProjectClient {
   public func awaitHealth(of workloads: [ServiceWorkload]) async throws {
     try await concurrently(workloads) { workload in
       let goal = Goal(.healthy, of: workload)
-      // A container that fails at once is reported as running first.
+      // A container that fails immediately is reported as running first.
       let early = try await progress(of: goal, within: .seconds(1)) {
         if case .failed = $0 { true } else { false }
       }

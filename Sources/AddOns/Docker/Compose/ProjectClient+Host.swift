@@ -5,7 +5,7 @@ import KubeClientCore
 import Linux
 
 extension ProjectClient {
-  /// Returns the node of that name, or else the one that has an address of this host, if any does.
+  /// Returns the named node or, without a name, the node that has an address of this host, if any.
   public func node(named name: String?) async throws -> HostNode? {
     let nodes = try await listIfPermitted("/api/v1/nodes").map(HostNode.init)
     guard let name else { return nodes.first(where: \.isThisHost) }
@@ -38,7 +38,8 @@ extension ProjectClient {
     let pods = try await listIfPermitted("/api/v1/pods?fieldSelector=spec.nodeName%3D\(node.name)")
     findings += translation.portConflicts(with: pods)
     guard node.isThisHost else { return findings }
-    // A host port is a rule, which would take the connections away from a server such as sshd.
+    // A host port is a packet filter rule, which would divert connections from a server such as
+    // sshd.
     findings += translation.portConflicts(holder: "a process on this host") { port in
       let host = port.hostAddress.flatMap { SocketHost($0) } ?? .anyV4
       return port.transport == "TCP"
@@ -61,7 +62,8 @@ extension ProjectClient {
     }
   }
 
-  /// A user with rights in one namespace alone sees nothing beyond it.
+  /// Lists objects, and returns an empty list on 403, because a user may have permissions in only
+  /// one namespace.
   func listIfPermitted(_ path: String) async throws(APIFailure) -> [JSONValue] {
     do {
       return try await client.list(path)
@@ -73,7 +75,7 @@ extension ProjectClient {
 }
 
 extension HostNode {
-  /// Only the host that has an address can listen at it.
+  /// Whether the node is this host. Only the host that has an address can listen on it.
   fileprivate var isThisHost: Bool {
     guard let address, let host = SocketHost(address) else { return false }
     return host.listenError(ofPort: 0) == nil

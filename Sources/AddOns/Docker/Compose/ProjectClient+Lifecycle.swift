@@ -13,7 +13,8 @@ extension ProjectClient {
     }
   }
 
-  /// Restarts the services that restart with one that has started since `before` was read.
+  /// Restarts the services that must restart with a dependency, if that dependency has started
+  /// since `before` was read.
   public func restartDependents(since before: [ServiceWorkload], includingExited: Bool = false)
     async throws
   {
@@ -53,7 +54,7 @@ extension ProjectClient {
   /// Restarts running containers in their pods, so that they keep their IP addresses.
   public func restart(_ workloads: [ServiceWorkload]) async throws {
     for group in ServiceWorkload.inStartOrder(workloads) {
-      // The restart of an earlier group can end containers of this one.
+      // Restarting an earlier group can stop containers of this group.
       try await applyInParallel(self.workloads(group.map(\.address.name))) { workload in
         guard workload.isActive, !workload.isStuck, !workload.hasExitedReplica else {
           return try await start(workload, keepsRunning: false)
@@ -101,7 +102,7 @@ extension ProjectClient {
     try await removeHelper(workload.placeholderAddress)
   }
 
-  /// Has the nodes stop the containers without restarting them, and returns their final states.
+  /// Makes the nodes stop the containers without restarting them, and returns their final states.
   func suspend(_ workload: ServiceWorkload) async throws -> [Container] {
     for container in workload.containers where !container.isFinished {
       try await annotate(container, stop: .text(graceSeconds ?? workload.graceSeconds))
@@ -114,7 +115,7 @@ extension ProjectClient {
     }
   }
 
-  /// Lets held containers start again. An interrupted command can also leave such containers.
+  /// Lets stopped containers start again, including those left by an interrupted command.
   func resume(_ containers: [Container], of workload: ServiceWorkload) async throws {
     let suspended = containers.filter { $0.isSuspended && !$0.isFinished }
     guard !suspended.isEmpty else { return }

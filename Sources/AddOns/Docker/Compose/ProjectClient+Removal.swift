@@ -40,7 +40,7 @@ extension ProjectClient {
       claims.map { ObjectAddress("v1", "PersistentVolumeClaim", namespace: name, name: $0.name) })
   }
 
-  /// Removes the namespace if `up` created it, and if `remainingObject` finds nothing in it.
+  /// Removes the namespace if `up` created it and `remainingObject` returns nil.
   public func removeNamespace(remainingObject: () async throws -> String?) async throws {
     guard let found = try await client.get(namespace.path) else {
       return report("project \(name) not found")
@@ -53,8 +53,8 @@ extension ProjectClient {
     report("removed \(namespace)")
   }
 
-  /// Returns once the objects are gone. Pods end first, while they still have their names, their
-  /// policies and their files.
+  /// Deletes the objects and waits until they no longer exist. Pods are deleted first, while their
+  /// DNS names, policies and files still exist.
   func remove(_ addresses: [ObjectAddress]) async throws {
     let workloads = addresses.filter { ProjectInventory.workloadKinds.contains($0.kind) }
     for address in workloads { try await client.perform(.delete(address)) }

@@ -10,7 +10,7 @@ import Transport
 public struct ProjectClient: Sendable {
   public let client: APIClient
   public let name: String
-  /// This bounds each single wait, such as that for an image and its container's start.
+  /// The timeout of each individual wait, such as for an image pull and the container's start.
   public var timeout = Duration.seconds(600)
   /// The seconds between SIGTERM and SIGKILL, in place of each service's `stop_grace_period`.
   public var graceSeconds: Int?
@@ -18,7 +18,7 @@ public struct ProjectClient: Sendable {
   public var buildLog: @Sendable (String) -> Void
   let report: @Sendable (String) -> Void
 
-  /// `report` gets lines of progress and warnings.
+  /// `report` receives progress messages and warnings.
   public init(_ client: APIClient, name: String, report: @escaping @Sendable (String) -> Void) {
     self.client = client
     self.name = name
@@ -30,7 +30,8 @@ public struct ProjectClient: Sendable {
 
   var namespace: ObjectAddress { ObjectAddress("v1", "Namespace", name: name) }
 
-  /// Returns the path of these services' pods or Services, or with no names of all the project's.
+  /// Returns the path that lists these services' pods or Services, or all of the project's if
+  /// `services` is empty.
   func path(_ plural: String, of services: [String]) -> String {
     let filter = services.isEmpty ? "" : "%20in%20(\(services.joined(separator: ",")))"
     return
@@ -44,7 +45,7 @@ public struct ProjectClient: Sendable {
     try await client.list(path("services", of: []))
   }
 
-  /// Returns the workloads with these object names, or with no names all of them.
+  /// Returns the workloads with these object names, or all workloads if `names` is empty.
   public func workloads(_ names: [String] = []) async throws -> [ServiceWorkload] {
     try await inventory(of: ProjectInventory.workloadKinds + ["Pod"]).workloads.filter {
       names.isEmpty || names.contains($0.address.name)
@@ -88,7 +89,7 @@ public struct ProjectClient: Sendable {
         + "namespace \(name) now allows both with the label \(ComposeMetadata.sharing)")
   }
 
-  /// With `dryRun` the server only says whether it would take the object.
+  /// Applies an object. With `dryRun`, the server only validates it.
   public func apply(_ object: JSONValue, dryRun: Bool = false) async throws(APIFailure) {
     let write = APIWrite.apply(object.address, [:], manager: "keelson-compose")
     let response = try await client.send(
@@ -97,8 +98,8 @@ public struct ProjectClient: Sendable {
     _ = try JSONValue(response: response.body, status: Int(response.status.rawValue))
   }
 
-  /// Creates the workload, or replaces a Deployment. Applying would refuse a container's port that
-  /// is published twice.
+  /// Creates the workload, or replaces a Deployment. Server-side apply would reject a container
+  /// port that is published twice.
   func write(workload: JSONValue, over existing: ServiceWorkload?) async throws {
     let address = workload.address
     do {

@@ -4,14 +4,14 @@ import KubeClient
 import KubeClientCore
 import PodHistory
 
-/// Prints the logs of a project's containers, each line behind its pod's name.
+/// Prints the logs of a project's containers, with the pod name before each line.
 public struct ProjectLogs: Sendable {
-  /// Each log begins this many lines before its end.
+  /// The number of lines to show from the end of each log.
   public var tailLines: Int?
   public var showsTimes = false
-  /// Following goes on when all containers have ended, since more may come.
+  /// Whether to keep following after all containers have exited, because more may start.
   public var awaitsMore = false
-  /// Lines before this time, in UTC by RFC 3339, are left out.
+  /// The RFC 3339 time in UTC before which lines are omitted.
   public var sinceTime: String?
   public var prefix: @Sendable (Container) -> String = { "\($0.pod) | " }
 
@@ -19,7 +19,7 @@ public struct ProjectLogs: Sendable {
   private let pods: String
   private let output: @Sendable (String) -> Void
 
-  /// No names stand for all services.
+  /// An empty `services` selects all services.
   public init(
     of services: [String], by projectClient: ProjectClient,
     output: @escaping @Sendable (String) -> Void
@@ -36,7 +36,7 @@ public struct ProjectLogs: Sendable {
     }
   }
 
-  /// Prints the last lines that the nodes have kept of stopped containers.
+  /// Prints the last log lines that the nodes have retained for stopped containers.
   public func show(stopped containers: [Container]) async throws {
     for container in containers {
       let query = try DeletedPodQuery(namespace: projectClient.name, name: container.pod) { _ in nil
@@ -54,10 +54,11 @@ public struct ProjectLogs: Sendable {
     }
   }
 
-  /// Follows new pods and restarts too, until all containers have ended or the task is cancelled.
+  /// Follows the logs, including those of new pods and restarts, until all containers have exited
+  /// or the task is cancelled.
   ///
-  /// If a container of the `exitServices` services exits first, its log is printed to the end and its
-  /// exit code is returned.
+  /// If a container of the `exitServices` services exits first, its log is printed to the end and
+  /// its exit code is returned.
   @discardableResult
   public func follow(untilExitOf exitServices: [String] = []) async throws -> Int? {
     try await withThrowingTaskGroup(of: Container.self) { group -> Int? in

@@ -6,11 +6,11 @@ import KubeClientCore
 import Linux
 import Objects
 
-/// One run of `compose up`. It keeps no state of its own, so a run that was cut short is repeated.
+/// One run of `compose up`. It stores no state of its own, so an interrupted run can be repeated.
 public struct ProjectStart: Sendable {
   public var recreates = false
   public var removesOrphans = false
-  /// The run ends only when all services are healthy, and not as soon as they have started.
+  /// Whether the run waits until all services are healthy, instead of only started.
   public var awaitsHealth = false
   /// Whether existing volumes are expanded to the translation's size.
   public var resizesVolumes = false
@@ -137,7 +137,7 @@ public struct ProjectStart: Sendable {
     if let conflict = inventory.nameConflicts(with: translation).first { throw conflict }
   }
 
-  /// Makes the claims that are missing, and gives them their images' files.
+  /// Creates the missing claims, and initializes them with the files from their images.
   public func prepareVolumes() async throws {
     // A claim may have been enlarged since, and cannot shrink.
     for claim in translation.claims where !inventory.has(claim) {
@@ -149,14 +149,14 @@ public struct ProjectStart: Sendable {
     for service in project.services { try await seedVolumes(of: service) }
   }
 
-  /// Asks the server before anything that runs is touched.
+  /// Validates a service with a dry run, before any running workload is changed.
   private func check(_ service: Service) async throws(ComposeFinding) {
     let desired = translation.workload(of: service)
     let exists = workloads.contains { $0.address == desired.address }
     if let reason = await projectClient.rejectionReason(of: desired, isReplacement: exists) {
       throw service.field.error(reason)
     }
-    // Pod Security admits every workload, and refuses only its pods.
+    // Pod Security admits every workload, and rejects only its pods.
     let pod = ObjectAddress("v1", "Pod", namespace: projectClient.name, name: desired.name)
       .object(desired.at("spec", "template"))
     if exists, service.replicas > 0,
@@ -167,7 +167,7 @@ public struct ProjectStart: Sendable {
     }
   }
 
-  /// Services that do not depend on each other start side by side.
+  /// Starts the services in dependency order. Independent services start in parallel.
   private func startInOrder() async throws {
     try await withThrowingTaskGroup(of: String.self) { group in
       var launched: Set<String> = []

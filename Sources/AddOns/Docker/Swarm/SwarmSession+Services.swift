@@ -36,7 +36,7 @@ extension SwarmSession {
     ProjectLogs(of: [spec.workload.name], by: projectClient(spec.namespace), output: output)
   }
 
-  /// Asks the server whether it would take the workload.
+  /// Validates the workload with a dry run.
   func check(_ plan: ServicePlan) async throws {
     try await ensureNamespace(named: plan.spec.namespace)
     try await ProjectStart(plan.translation, by: projectClient(plan.spec.namespace)).checkNames()

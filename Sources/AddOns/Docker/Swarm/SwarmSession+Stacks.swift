@@ -2,7 +2,7 @@ public import DockerCore
 import KubeClientCore
 
 extension SwarmSession {
-  /// Creates or updates the stack's parts. No service or file changes unless all plans are sound.
+  /// Creates or updates the stack's objects. No service or file changes unless all plans are valid.
   public func deploy(_ stack: Stack, prunes: Bool) async throws -> [ServicePlan] {
     let before = try await state()
     let orphans = before.services.filter { service in
@@ -34,7 +34,7 @@ extension SwarmSession {
     return plans
   }
 
-  /// Volumes stay, as with Docker, and so does the namespace that holds them.
+  /// Removes a stack. As in Docker, volumes are retained, and so is their namespace.
   public func remove(stack name: String) async throws {
     let state = try await state()
     let services = state.services.filter { $0.spec.stack == name }

@@ -6,8 +6,8 @@ import KubeClientCore
 extension SwarmSession {
   /// Waits until the service runs as planned.
   ///
-  /// An update fails with its first failing task, and is rolled back if its spec says so. The tasks
-  /// of a new service may fail for a while, as until their database is up.
+  /// An update fails with its first failing task, and is rolled back if its spec requests that. The
+  /// tasks of a new service may fail temporarily, for example until their database is up.
   public func converge(_ plan: ServicePlan, within limit: Duration, isQuiet: Bool) async throws {
     let name = plan.spec.name
     switch try await watch(plan.spec, for: limit, stopsAtFailure: plan.isUpdate, isQuiet: isQuiet) {

@@ -3,14 +3,14 @@ import JSON
 public import KubeClient
 import KubeClientCore
 
-/// Carries Swarm's verbs out through the Kubernetes API. All state lies in the objects, so a verb
-/// that was cut short is simply repeated.
+/// Executes Swarm commands through the Kubernetes API. All state is in the objects, so an
+/// interrupted command can be repeated.
 public struct SwarmSession: Sendable {
   public let client: APIClient
   let output: @Sendable (String) -> Void
   let warn: @Sendable (String) -> Void
 
-  /// `output` gets the lines that Docker prints on its standard output, and `warn` all others.
+  /// `output` receives the lines that Docker prints to standard output, and `warn` all others.
   public init(
     _ client: APIClient, output: @escaping @Sendable (String) -> Void,
     warn: @escaping @Sendable (String) -> Void
@@ -68,7 +68,8 @@ public struct SwarmSession: Sendable {
     return state
   }
 
-  /// Makes the namespace. One that serves anything else is refused, so that nothing is taken over.
+  /// Creates the namespace if it is missing. Throws if it exists for another purpose, so that
+  /// nothing is taken over.
   func ensureNamespace(named name: String) async throws {
     let address = ObjectAddress("v1", "Namespace", name: name)
     guard let existing = try await client.get(address.path) else {
@@ -94,7 +95,7 @@ public struct SwarmSession: Sendable {
     async throws -> [JSONValue]
   {
     let path = ObjectAddress(apiVersion, kind, namespace: namespace, name: "").collectionPath
-    // The items of a list come without these.
+    // List items have no `apiVersion` or `kind`.
     let type: JSONValue = ["apiVersion": .string(apiVersion), "kind": .string(kind)]
     return try await client.list("\(path)?labelSelector=\(label)").map {
       JSONMergePatch.apply(type, to: $0)

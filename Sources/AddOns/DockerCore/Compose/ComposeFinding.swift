@@ -1,9 +1,9 @@
-/// Something that the user must know about a place in a file: a mistake, or a wish that is not met.
+/// An error or a warning about a location in a Compose file.
 public struct ComposeFinding: Error, Hashable, Sendable, CustomStringConvertible {
-  /// This is `FILE:LINE`, or only a name where there are no lines.
+  /// `FILE:LINE`, or only a name if there is no line number.
   public let location: String
   public let message: String
-  /// A refusal keeps the project from starting. Any other finding is a warning.
+  /// Whether the finding prevents the project from starting. Otherwise it is a warning.
   public let isError: Bool
 
   public init(at location: String, _ message: String, isError: Bool = true) {

@@ -21,7 +21,7 @@ extension JSONValue {
     }
   }
 
-  /// This is a text as it is, a number in digits, and nothing for null.
+  /// The value as plain text: a string unchanged, a number in digits, and an empty string for null.
   var plainText: String { isNull ? "" : string ?? text() }
   var integer: Int { Int(plainText) ?? 0 }
 
@@ -31,7 +31,7 @@ extension JSONValue {
 
   var objectLabels: [String: String] { self[at: "metadata.labels"].entries }
 
-  /// This is the object's `SwarmMetadata.record`, or null if that cannot be read.
+  /// The object's `SwarmMetadata.record` annotation, or null if it cannot be parsed.
   var record: JSONValue {
     get {
       let text = self[at: "metadata.annotations"][key: SwarmMetadata.record].plainText

@@ -1,4 +1,4 @@
-/// A verb cannot do what was asked. Where Docker has the same error, the text is Docker's.
+/// An error of a Swarm command. Where Docker has the same error, the message is Docker's.
 public enum SwarmError: Error, Hashable, Sendable, CustomStringConvertible {
   case notFound(noun: String, name: String)
   case ambiguous(noun: String, prefix: String)

@@ -1,22 +1,22 @@
-/// The labels and annotations by which Swarm's verbs find their objects again.
+/// The labels and annotations by which Swarm commands identify their objects.
 public enum SwarmMetadata {
-  /// This namespace holds all secrets and configs, and the services that belong to no stack.
+  /// The namespace of all secrets and configs, and of the services that belong to no stack.
   public static let defaultNamespace = "swarm"
-  /// This label is on the namespaces, workloads, pods, Services and policies of services.
+  /// The label on the namespaces, workloads, pods, Services and policies of services.
   public static let managed = "swarm.keelson.dev/managed"
-  /// This label is on secrets and configs.
+  /// The label on secrets and configs.
   public static let original = "swarm.keelson.dev/original"
-  /// This label is on the copies that pods mount, and names their original.
+  /// The label on the copies that pods mount. Its value names the original.
   public static let copyOf = "swarm.keelson.dev/copy-of"
 
-  /// No task runs on a node with this label.
+  /// The label of a drained node, on which no task runs.
   static let drained = "swarm.keelson.dev/drained"
-  /// The user gives a node this label to publish ports at a further address.
+  /// The label that a user sets on a node to publish ports on an additional address.
   static let meshAddress = "keelson.dev/mesh-address"
-  /// This annotation holds what only Docker knows about an object, as JSON with a version.
+  /// The annotation with an object's Docker-specific state, as versioned JSON.
   static let record = "swarm.keelson.dev/record"
-  /// This annotation of a pod is a digest of its template.
+  /// The pod annotation with a digest of its template.
   static let version = "swarm.keelson.dev/version"
-  /// Docker gives this label to all parts of a stack.
+  /// The label that Docker sets on all objects of a stack.
   static let stack = "com.docker.stack.namespace"
 }

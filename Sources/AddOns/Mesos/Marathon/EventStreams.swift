@@ -18,7 +18,7 @@ final class EventStreams {
     }
   }
 
-  /// Sends all further events of these types to the call. No types stand for all.
+  /// Sends all future events of these types to the call. An empty set selects all types.
   func attach(_ call: AddOnCall, types: Set<String>) {
     let address = call.request.peer.host
     call.onClose = { [self] in

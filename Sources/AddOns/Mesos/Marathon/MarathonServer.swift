@@ -9,13 +9,13 @@ import Linux
 import MesosCore
 public import Transport
 
-/// The shell around `Marathon`: it answers reads at once, and makes changes one after another.
+/// The I/O layer around `Marathon`. It serves reads immediately, and applies changes one at a time.
 public final class MarathonServer: AddOnService {
   private let controller: APIController<Marathon>
   private let events: EventStreams
   private let client: APIClient
   private let loop: EventLoop
-  /// The first of these is being carried out.
+  /// The queued changes. The first one is in progress.
   private var changes: [(call: AddOnCall, request: MarathonRequest)] = []
 
   private static let changesMax = 256
@@ -38,7 +38,8 @@ public final class MarathonServer: AddOnService {
     }
     if request.path == "/ping" { return [] }
     if request.method == "GET" { return [right(to: "list")] }
-    // An app can do all that a pod can, so nobody gains a right by coming this way.
+    // An app can do everything that a pod can, so creating one requires the permission to create
+    // pods.
     return [right(to: "create"), AccessPermission("create", "pods", in: Marathon.namespace)]
   }
 
@@ -76,7 +77,8 @@ public final class MarathonServer: AddOnService {
     controller.decisions.response(request, from: controller.cache, now: Machine.wallTime())
   }
 
-  /// A conflict says that the cache was behind, so the request is decided again a few times.
+  /// Starts the first queued change. A conflict means that the cache was stale, so the request is
+  /// retried a few times.
   private func startChange(retries: Int = 3) {
     guard let request = changes.first?.request else { return }
     let (response, server) = (handle(request), LoopBound(self, on: loop))

@@ -7,13 +7,14 @@ import Linux
 import MesosCore
 public import Transport
 
-/// The shell around a `Master`: it serves Mesos' scheduler API on the loop's thread.
+/// The I/O layer around a `Master`. It serves the Mesos scheduler API on the event loop's thread.
 public final class OffersServer: AddOnService {
   private let controller: APIController<Master>
   private var calls: [CallID: AddOnCall] = [:]
   private var lastCall: CallID = 0
 
-  /// Begins to follow the cluster at once. A task that names no image runs in `defaultImage`.
+  /// Starts watching the cluster immediately. A task that specifies no image runs in
+  /// `defaultImage`.
   public init(defaultImage: String, client: APIClient, logger: Logger) {
     let master = Master(defaultImage: defaultImage, seed: Machine.randomWord())
     controller = APIController(master, client: client, logger: logger)
@@ -21,7 +22,8 @@ public final class OffersServer: AddOnService {
     controller.start()
   }
 
-  /// A framework does nothing with its tasks that its user could not do with kubectl.
+  /// Requires the permissions that the framework's user would need to manage its tasks with
+  /// kubectl.
   public func permissions(for request: HTTPRequest) -> [AccessPermission] {
     guard request.path != "/health" else { return [] }
     return ["create", "delete"].map { AccessPermission($0, "pods", in: OfferNames.taskNamespace) }
@@ -63,7 +65,7 @@ public final class OffersServer: AddOnService {
 }
 
 extension HTTPRequest {
-  /// This is the answer to a request that is no call of the scheduler API in JSON.
+  /// The error response if the request is not a JSON call of the scheduler API.
   fileprivate var rejection: (status: UInt16, message: String)? {
     guard path == "/api/v1/scheduler" || path == "/master/api/v1/scheduler" else {
       return (404, "only /api/v1/scheduler is served")

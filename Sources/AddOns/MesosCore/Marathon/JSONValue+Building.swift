@@ -2,7 +2,7 @@ import Base
 import JSON
 import KubeClientCore
 
-/// Short ways to write JSON. A missing value becomes null, which `canonical` leaves out.
+/// Shorthands for building JSON. A missing value becomes null, which `canonical` omits.
 extension JSONValue {
   static func real(_ number: Double) -> JSONValue {
     if let exact = Int(exactly: number) { return .integer(exact) }
@@ -11,10 +11,10 @@ extension JSONValue {
 
   static func time(_ time: WallTime?) -> JSONValue { .text(time?.marathonText) }
 
-  /// Returns the elements of the named member, or none if it is no array.
+  /// Returns the elements of the named member, or an empty array if it is not an array.
   func list(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
 
-  /// Returns the object with these members in the place of its own. A null removes a member.
+  /// Returns the object with these members replaced. A null removes a member.
   func replacing(_ members: JSONValue) -> JSONValue {
     guard var object else { return self }
     for member in members.object?.members ?? [] {
@@ -23,7 +23,8 @@ extension JSONValue {
     return .object(object)
   }
 
-  /// This form has no null members, and stays equal to itself on its way through the store.
+  /// The canonical form, which has no null members and is unchanged by a round trip through the
+  /// store.
   var canonical: JSONValue {
     switch self {
     case .null, .bool, .string: return self

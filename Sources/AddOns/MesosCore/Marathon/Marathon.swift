@@ -6,10 +6,11 @@ public import ReconcilerKit
 
 /// Marathon's v2 API over the objects of one namespace.
 ///
-///     request -> Call -> Draft -> Deployment, stored as one object -> History
-///     History -> Workload (a Deployment, a Service, claims) -> pods -> AppTask -> Report, Event
+///     request -> MarathonCall -> Draft -> Deployment, stored as one object -> DeploymentHistory
+///     DeploymentHistory -> AppWorkload -> pods -> AppTask -> MarathonReport, MarathonEvent
 ///
-/// A call only stores a deployment. The controller carries it out, and so goes on after a restart.
+/// A call only stores a deployment. The controller executes it, so execution continues after a
+/// restart.
 public struct Marathon: Controller {
   public static let namespace = "marathon"
 
@@ -29,7 +30,8 @@ public struct Marathon: Controller {
     return view.reconcile()
   }
 
-  /// Decides on a request. The writes of one answer must be in the cache before the next change.
+  /// Handles a request. The response's writes must be in the cache before the next change is
+  /// handled.
   public mutating func response(
     _ request: MarathonRequest, from cache: ControllerCache, now: WallTime
   )

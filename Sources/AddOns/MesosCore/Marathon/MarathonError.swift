@@ -1,7 +1,7 @@
 import HTTP
 import JSON
 
-/// A call is not carried out. The status and the body have Marathon's form.
+/// An error response. The status and the body have Marathon's format.
 struct MarathonError: Error {
   let status: StatusCode
   let body: JSONValue
@@ -11,7 +11,8 @@ struct MarathonError: Error {
     body = extraFields.replacing(["message": .string(message)])
   }
 
-  /// Refuses fields by their paths. The message repeats them, since many clients show only that.
+  /// Creates an error for invalid fields, by path. The message repeats them, because many clients
+  /// show only the message.
   init(invalid fields: [(path: String, reason: String)]) {
     let details = fields.map { field -> JSONValue in
       ["path": .string(field.path), "errors": [.string(field.reason)]]

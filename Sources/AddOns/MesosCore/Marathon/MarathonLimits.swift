@@ -1,4 +1,4 @@
-/// The bounds that `keelson help marathon` states.
+/// The limits that `keelson help marathon` documents.
 enum MarathonLimits {
   static let appsMax = 2000
   static let groupsMax = 4000
@@ -6,9 +6,9 @@ enum MarathonLimits {
   static let portsMax = 100
   static let dependenciesMax = 200
   static let idBytesMax = 253
-  /// A deployment is one object, and the store takes 1.5 MiB.
+  /// A deployment is one object, and the store's limit is 1.5 MiB.
   static let deploymentBytesMax = 1 << 20
-  /// Every version from so many deployments back can be restored.
+  /// The number of recent deployments whose versions can be restored.
   static let deploymentsRetained = 1000
   static let invalidFieldsMax = 50
 }

@@ -8,12 +8,13 @@ import Linux
 import MonitoringCore
 import Transport
 
-/// Serves Prometheus' HTTP API to the cluster's own addresses. Other clients use the API server.
+/// Serves the Prometheus HTTP API to clients inside the cluster. Other clients go through the API
+/// server.
 final class QueryPort: HTTPServerDelegate {
   typealias Parameters = [(String, String)]
 
-  /// These make the `data` of the answers at their paths, on the loop. They throw for a wrong
-  /// parameter.
+  /// The handlers that return the `data` of a response, by path. They run on the event loop, and
+  /// throw for an invalid parameter.
   var handlers: [String: (Parameters) throws -> JSONValue] = [:]
   /// Verifies the tokens of clients; nil if none are required.
   var tokens: TokenReviewer?
@@ -24,7 +25,7 @@ final class QueryPort: HTTPServerDelegate {
   private let registry: MetricsRegistry
   private var server: HTTPServer?
 
-  /// The permission that a request through the API server needs too.
+  /// The required permission, which is the same as for a request through the API server.
   private static let readPermission = AccessPermission(
     "get", "services/proxy", named: "prometheus:9090", in: "keelson-monitoring")
   private static let plainText = "text/plain; version=0.0.4; charset=utf-8"
@@ -136,7 +137,7 @@ final class QueryPort: HTTPServerDelegate {
       StatusCode(rawValue: UInt16(response.status)), fields, body: response.body, on: stream)
   }
 
-  // MARK: - No calls
+  // MARK: - gRPC (not supported)
 
   func callOpened(_ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer)
     -> CallAdmission

@@ -5,11 +5,11 @@ import MonitoringCore
 import PromQL
 import Transport
 
-/// Runs queries on worker threads, a few at a time, so that none holds up a scrape.
+/// Runs queries on worker threads, a few at a time, so that they do not delay scrapes.
 final class QueryQueue {
   private var waiting: [Query] = []
   private var runningCount = 0
-  /// The log has heard of these damaged parts.
+  /// The storage failures that have already been logged.
   private var loggedFailures: Set<String> = []
   private let durations: Histogram
   private let workers: WorkerPool
@@ -54,7 +54,7 @@ final class QueryQueue {
     runNext()
   }
 
-  /// Forgets the query of a client that has left, unless it runs already.
+  /// Drops the query of a client that has disconnected, unless it is already running.
   func cancel(_ stream: HTTPStreamID) {
     waiting.removeAll { $0.stream == stream }
   }

@@ -11,7 +11,7 @@ import Transport
 final class NotificationSender {
   typealias Completion = (Integration.DeliveryResult) -> Void
 
-  /// These threads look names up and make TLS handshakes.
+  /// The threads for DNS lookups and TLS handshakes.
   private let dialers: WorkerPool
   private let client: APIClient
   private let loop: EventLoop
@@ -56,7 +56,7 @@ final class NotificationSender {
     _ path: String, orFail fail: @escaping Completion, then proceed: @escaping ([JSONValue]) -> Void
   ) {
     let (fail, proceed) = (LoopBound(fail, on: loop), LoopBound(proceed, on: loop))
-    // The task needs no owner, since the request's timeout ends it.
+    // The task needs no owner, because the request's timeout bounds it.
     Task(executorPreference: loop) { [client, loop] in
       do {
         let objects = try await client.list(path)

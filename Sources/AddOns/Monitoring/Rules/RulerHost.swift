@@ -6,13 +6,13 @@ import KubeClientCore
 import Linux
 import MonitoringCore
 
-/// Runs a `Ruler` on the cluster's rules and samples. Every verb is for the loop's thread.
+/// Runs a `Ruler` on the cluster's rules and samples. Call all methods on the event loop's thread.
 final class RulerHost {
   private let host: CoreHost<Ruler>
   private var watches: [Task<Void, Never>] = []
-  /// This counts the posts and the writes that have begun and not ended.
+  /// The number of notifications and file writes in progress.
   private var unfinishedCount = 0
-  /// With two threads one slow group does not hold up the others.
+  /// Two threads, so that one slow group does not block the others.
   private let evaluators: WorkerPool
   private let writer: WorkerPool
   private let sender: NotificationSender
@@ -53,7 +53,8 @@ final class RulerHost {
     }
   }
 
-  /// Runs the loop until the posts under way are noted in the file, so that none is repeated.
+  /// Runs the loop until the notifications in progress are recorded in the file, so that none is
+  /// sent twice.
   func stop() {
     for watch in watches { watch.cancel() }
     _ = loop.run(atMost: Self.stopTimeMax, until: { unfinishedCount == 0 })
@@ -143,7 +144,7 @@ final class RulerHost {
   private func report(_ warning: AlertingWarning) {
     logger.warn(warning.message, ["object": warning.origin.description])
     let path = "/api/v1/namespaces/\(warning.origin.namespace)/events"
-    // The task needs no owner, since the request's timeout ends it.
+    // The task needs no owner, because the request's timeout bounds it.
     Task(executorPreference: loop) { [client, logger] in
       do {
         try await client.create(warning.event(at: Machine.wallTime()), in: path)

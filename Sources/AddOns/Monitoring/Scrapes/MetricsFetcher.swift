@@ -7,15 +7,16 @@ import Linux
 import MonitoringCore
 import Transport
 
-/// Gets a target's page from wherever it is served.
+/// Fetches a target's metrics over HTTP, through the API server, or from a built-in source.
 final class MetricsFetcher {
   typealias Outcome = Result<ScrapeResponse, ScrapeFailure>
   typealias BuiltIn = (_ completion: @escaping (Outcome) -> Void) -> Void
 
   var builtInPages: [String: BuiltIn] = [:]
-  /// Targets with the same settings share a context, since the system's authorities take a MiB.
+  /// The TLS contexts. Targets with the same settings share one, because the system's CA
+  /// certificates use 1 MiB.
   private var contexts: [ScrapeTLS: TargetTLS] = [:]
-  /// These threads look names up and make TLS handshakes.
+  /// The threads for DNS lookups and TLS handshakes.
   private let dialers: WorkerPool
   private let client: APIClient?
   private let loop: EventLoop
@@ -26,7 +27,7 @@ final class MetricsFetcher {
     self.loop = loop
   }
 
-  /// Calls `completion` once, on the loop. The caller keeps the connection for the next time.
+  /// Calls `completion` once, on the loop. The caller keeps the connection for the next scrape.
   func fetch(
     _ target: ScrapeTarget, over connection: inout TargetConnection?,
     completion: @escaping (Outcome) -> Void
@@ -64,7 +65,7 @@ final class MetricsFetcher {
   ) {
     guard let client else { preconditionFailure("only a cluster's nodes are asked this way") }
     let completion = LoopBound(completion, on: loop)
-    // The task needs no owner, since the timeout ends it.
+    // The task needs no owner, because the timeout bounds it.
     Task(executorPreference: loop) { [loop] in
       let outcome: Outcome
       do {

@@ -4,10 +4,10 @@ import KubeClient
 import Linux
 import MonitoringCore
 
-/// Scrapes each target at its times. A target has one scrape under way at most.
+/// Scrapes each target on its schedule. A target has at most one scrape in progress.
 final class ScrapePool {
   let fetcher: MetricsFetcher
-  /// Called when a target begins to fail for a reason that its owner must be told.
+  /// Called when a target starts to fail for a reason that must be reported to its owner.
   var onProblem: (DiscoveryProblem) -> Void = { _ in }
   private var running: [ScrapeTarget.Identity: ScrapeLoop] = [:]
   private let metrics: ScrapeMetrics
@@ -42,7 +42,7 @@ final class ScrapePool {
   var scrapers: [Scraper] { running.values.map(\.scraper) }
   private var now: Int64 { Machine.wallTime().milliseconds }
 
-  /// Scrapes these targets from now on, and no others. Of two with one identity the first counts.
+  /// Replaces the set of targets. If two have the same identity, the first is used.
   func scrape(_ targets: [ScrapeTarget]) {
     let desired = Dictionary(targets.map { ($0.identity, $0) }) { first, _ in first }
     for (identity, old) in running where desired[identity] != old.scraper.target {
@@ -59,7 +59,8 @@ final class ScrapePool {
     fetcher.removeTLSContexts(except: Set(targets.map(\.settings.tls)))
   }
 
-  /// No series is marked as stale, so that graphs have no gap if the monitor is soon back.
+  /// Stops all scrapes. No series is marked as stale, so that graphs have no gap after a quick
+  /// restart.
   func stop() {
     for target in running.values { stop(target) }
   }

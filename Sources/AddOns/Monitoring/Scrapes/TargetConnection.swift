@@ -6,7 +6,7 @@ import Linux
 import MonitoringCore
 import Transport
 
-/// The request for one target's page, and the connection that is kept between its scrapes.
+/// The request for one target's metrics, and the connection that is reused between its scrapes.
 final class TargetConnection {
   private let client: HTTPClient
   private let server: HTTPClient.Server
@@ -36,7 +36,7 @@ final class TargetConnection {
 /// The TLS context for some targets.
 final class TargetTLS {
   let context: TLSContext
-  /// OpenSSL reads keys from files. A key from a Secret lies in this one, which is in memory alone.
+  /// An in-memory file for a key from a Secret, because OpenSSL reads keys from files.
   private let keyFile: FileDescriptor
 
   private struct UnusableIdentity: Error, CustomStringConvertible {

@@ -1,7 +1,7 @@
 public import Base
 public import JSON
 
-/// Names the PrometheusRule or AlertmanagerConfig in which something was written.
+/// Identifies the PrometheusRule or AlertmanagerConfig that defines a rule or a route.
 public struct Origin: Equatable, Sendable, CustomStringConvertible {
   public let namespace: String
   let name: String
@@ -17,20 +17,20 @@ public struct Origin: Equatable, Sendable, CustomStringConvertible {
     ]
   }
 
-  /// Tells whether the object lies in the add-on's own namespace. A configuration there gets the
-  /// alerts of the whole cluster, and may call any address.
+  /// Whether the object is in the add-on's own namespace. A configuration there receives the alerts
+  /// of the entire cluster, and may call any address.
   public var isPrivileged: Bool { namespace == "keelson-monitoring" }
 
   public var description: String { "\(namespace)/\(name)" }
 }
 
-/// Tells the author of an object that a part of it does not work.
+/// A warning for the author of an object that part of it does not work.
 public struct AlertingWarning: Equatable, Sendable {
   public let origin: Origin
   public let reason: Reason
   public let message: String
 
-  /// An edit or an evaluation makes this many complaints at most, since each becomes an Event.
+  /// The maximum number of warnings for one edit or evaluation, because each becomes an Event.
   static let countMax = 20
 
   public enum Reason: String, Sendable {
@@ -39,7 +39,7 @@ public struct AlertingWarning: Equatable, Sendable {
     case notificationFailed = "NotificationFailed"
   }
 
-  /// Makes the Event that `kubectl describe` shows with the object.
+  /// Returns the Event that `kubectl describe` shows for the object.
   public func event(at time: WallTime) -> JSONValue {
     [
       "apiVersion": "v1", "kind": "Event", "metadata": ["generateName": .string(origin.name + "-")],

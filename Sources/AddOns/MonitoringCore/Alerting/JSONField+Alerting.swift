@@ -4,7 +4,8 @@ import PromQL
 
 /// Accessors for rules and routes, in which a missing field reads as empty.
 extension JSONField {
-  /// In YAML `expr: 1` and `page: true` are no strings, but their author means them so.
+  /// The value as a string. In YAML, `expr: 1` and `page: true` are not strings, but are meant as
+  /// such.
   var text: String { value.string ?? (isPresent ? value.text() : "") }
   var labels: Labels { Labels(names.map { ($0, self[$0].text) }) }
 
@@ -19,7 +20,7 @@ extension JSONField {
     return duration
   }
 
-  /// Reads the text by a parser whose error is told at this place.
+  /// Parses the text, and reports a parser error at this field.
   func parsed<Value>(by parse: (String) throws -> Value) throws(JSONFieldError) -> Value {
     do {
       return try parse(text)
@@ -28,7 +29,7 @@ extension JSONField {
     }
   }
 
-  /// Returns a duration, or nil if there is none or a wrong one, which is added to `errors`.
+  /// Returns a duration, or nil if it is missing or invalid. An invalid value is added to `errors`.
   func milliseconds(atLeast least: Int64 = 0, errors: inout [JSONFieldError]) -> Int64? {
     do {
       return try milliseconds(atLeast: least)
@@ -38,21 +39,22 @@ extension JSONField {
     }
   }
 
-  /// Returns a mistake for each member that is not among the known ones.
+  /// Returns an error for each member that is not in `known`.
   func unsupported(beside known: [String]) -> [JSONFieldError] {
     names.filter { !known.contains($0) }.map {
       self[$0].error("is not supported; supported fields: \(known.joined(separator: ", "))")
     }
   }
 
-  /// Tells the author that the members which are not among the known ones have no effect.
+  /// Returns an error for each member that is not in `known`, which states that the member is
+  /// ignored.
   func ignored(beside known: [String]) -> [JSONFieldError] {
     unsupported(beside: known).map { $0.withConsequence("The field is ignored") }
   }
 }
 
 extension JSONFieldError {
-  /// Adds a sentence that says what the monitor does about the mistake.
+  /// Appends a sentence that describes how the monitor handles the error.
   func withConsequence(_ consequence: String) -> JSONFieldError {
     JSONFieldError(path: path, reason: "\(reason). \(consequence).")
   }

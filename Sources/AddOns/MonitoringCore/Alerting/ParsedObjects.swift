@@ -1,13 +1,14 @@
 import JSON
 
-/// The objects of one kind, each parsed and complained of only when its `spec` has changed.
+/// The parsed objects of one kind. Each is parsed, and its errors are reported, only when its
+/// `spec` has changed.
 struct ParsedObjects<Value> {
   private var entries: [String: (origin: Origin, spec: JSONValue?, value: Value)] = [:]
 
-  /// These are sorted by their objects' namespaces and names.
+  /// The values, sorted by their objects' namespaces and names.
   var values: [Value] { entries.valuesByKey.map(\.value) }
 
-  /// Takes the whole collection as it is now.
+  /// Replaces the objects with the current collection.
   mutating func update(
     _ objects: [JSONValue], by parse: (JSONValue, inout [JSONFieldError]) -> Value
   )
@@ -28,7 +29,7 @@ struct ParsedObjects<Value> {
       let value = parse(object, &errors)
       entries[origin.description] = (origin, object["spec"], value)
       changed.append(value)
-      // The last ones are kept, since the mistake that silences a whole configuration comes last.
+      // Keep the last errors, because the error that disables an entire configuration comes last.
       warnings += errors.suffix(AlertingWarning.countMax).map {
         AlertingWarning(origin: origin, reason: .invalid, message: "\($0)")
       }

@@ -7,7 +7,7 @@ extension Ruler {
     ["alerts": .array(groups.valuesByKey.flatMap(\.state.alerts).map(\.page))]
   }
 
-  /// The type `alert` or `record` leaves out the rules of the other kind.
+  /// The type `alert` or `record` omits the rules of the other kind.
   public func rulesPage(type: String?) -> JSONValue {
     ["groups": .array(groups.valuesByKey.map { $0.page(type: type) })]
   }

@@ -2,20 +2,20 @@ public import Base
 public import JSON
 public import PromQL
 
-/// Decides when rules are evaluated, and whom their alerts are told.
+/// Decides when rules are evaluated, and where their alerts are sent.
 ///
 ///     PrometheusRules --> groups --evaluate--> samples --> append
 ///                                      '--> alerts --> outboxes --> post
 ///     AlertmanagerConfigs --> routes ---------------------^
 ///
-/// Alerts and outboxes are saved after each change, so a restart goes on where they were. A post
-/// does not wait for the file, since a disk that hangs is just what an alert may be about.
+/// Alerts and outboxes are saved after each change, so a restart resumes from that state. A
+/// notification does not wait for the file, because the alert may be about a hanging disk.
 public struct Ruler: Core {
   public enum Event: CoreEvent {
     case tick
-    /// These are all PrometheusRules.
+    /// All current PrometheusRules.
     case rules([JSONValue])
-    /// These are all AlertmanagerConfigs.
+    /// All current AlertmanagerConfigs.
     case configurations([JSONValue])
     case evaluated(GroupEvaluation.Outcome)
     case posted(to: Integration, Integration.DeliveryResult)
@@ -23,12 +23,12 @@ public struct Ruler: Core {
   }
 
   public enum Effect {
-    /// The shell answers by `evaluated`.
+    /// The host must respond with `evaluated`.
     case evaluate(GroupEvaluation)
     case append([(labels: Labels, sample: Sample)])
-    /// The text is JSON. The shell answers by `posted`.
+    /// Send this notification body. The host must respond with `posted`.
     case post(String, to: Integration)
-    /// The shell answers by `saved`, even if it has failed.
+    /// The host must respond with `saved`, even after a failure.
     case save(SavedAlerts)
     case warn(AlertingWarning)
     case wake(at: Instant)
@@ -39,13 +39,13 @@ public struct Ruler: Core {
   private var notifier: Notifier
   private var ruleObjects = ParsedObjects<[RuleGroup]>()
   private var configurations = ParsedObjects<Routing>()
-  /// The saved alerts wait here until the rules have been listed.
+  /// The saved alerts, until the rules have been listed.
   private var restored: SavedAlerts?
   private var needsRouting = false
   private var needsSaving = false
   private var isSaving = false
 
-  /// The links in notifications begin with `externalURL`, which has no slash at its end.
+  /// `externalURL` is the base of the links in notifications, without a trailing slash.
   public init(externalURL: String, restoring saved: SavedAlerts = SavedAlerts()) {
     self.externalURL = externalURL
     restored = saved
@@ -72,7 +72,7 @@ public struct Ruler: Core {
     }
     effects += notifier.posts(now: now)
     if let due = (groups.values.map(\.due) + [notifier.due]).compactMap({ $0 }).min() {
-      // The wall clock may be set meanwhile, so it is looked at every minute.
+      // The wall clock may be changed in the meantime, so it is checked every minute.
       effects.append(.wake(at: moment.instant + .milliseconds(min(due - now, 60_000))))
     }
   }
@@ -120,7 +120,7 @@ public struct Ruler: Core {
   ) {
     guard var group = groups[outcome.groupKey] else { return }
     let (before, after) = (group.state.alerts, outcome.state.alerts)
-    // Even without a change a repetition may be due, or a full outbox may have room again.
+    // Even without a change, a repeat may be due, or a full outbox may have space again.
     needsRouting = true
     // Values and annotations may change at each evaluation, and are not worth a write.
     if !before.elementsEqual(after, by: { $0.labels == $1.labels && $0.isFiring == $1.isFiring }) {

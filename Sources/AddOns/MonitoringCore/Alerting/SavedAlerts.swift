@@ -2,14 +2,14 @@ public import Base
 import JSON
 import PromQL
 
-/// The alerts and the outboxes, as they are kept in a file of JSON across a restart.
+/// The alerts and the outboxes, as they are stored in a JSON file across restarts.
 public struct SavedAlerts: Sendable {
   private var groups: [String: GroupState] = [:]
   private(set) var outboxes: [String: Outbox] = [:]
 
   private static let version: JSONValue = 1
-  /// After a long stop there are no recent samples. An alert waits so long for new ones before
-  /// it resolves, or else it would fire a second time.
+  /// How long a restored alert waits for new samples before it resolves. After a long downtime
+  /// there are no recent samples, and the alert would otherwise fire a second time.
   private static let graceMilliseconds: Int64 = 120_000
 
   public init() {}
@@ -19,7 +19,7 @@ public struct SavedAlerts: Sendable {
     self.outboxes = outboxes
   }
 
-  /// Throws a `JSONError` or a `JSONFieldError` if the file is damaged, or is of another version.
+  /// Throws a `JSONError` or a `JSONFieldError` if the file is corrupt or has another version.
   public init(_ bytes: Bytes) throws {
     let file = JSONField(try JSONValue(parsing: bytes, options: .init(bytesMax: .max)))
     guard file["version"].value == Self.version else {
@@ -40,7 +40,7 @@ public struct SavedAlerts: Sendable {
     return Bytes(file.text())
   }
 
-  /// Returns the state in which a group begins after a restart.
+  /// Returns a group's initial state after a restart.
   func state(of group: RuleGroup, now: Int64) -> GroupState {
     var state = GroupState()
     for rule in group.rules {

@@ -65,7 +65,8 @@ struct AnnotatedObject {
     return template
   }
 
-  /// The port's annotation is a number or a name. Without it every declared port is scraped.
+  /// Selects the candidates with the annotated port, which is a number or a name. Without the
+  /// annotation, every declared port is scraped.
   private func selected(from all: [ScrapeCandidate]) throws(DiscoveryError) -> [ScrapeCandidate] {
     let requestedPort = self["port"]
     if UInt16(requestedPort) != nil {

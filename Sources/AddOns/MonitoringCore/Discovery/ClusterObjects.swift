@@ -4,7 +4,7 @@ public import JSON
 public struct ClusterObjects: Sendable {
   private let collections: [String: [JSONValue]]
 
-  /// The monitor always follows these. The raw values are their paths.
+  /// The collections that the monitor always watches. The raw values are their paths.
   public enum Collection: String, CaseIterable, Sendable {
     case nodes = "/api/v1/nodes"
     case namespaces = "/api/v1/namespaces"
@@ -36,7 +36,7 @@ public struct ClusterObjects: Sendable {
   func objects(at path: String) -> [ClusterObject]? { collections[path]?.map(ClusterObject.init) }
 }
 
-/// An object of any kind, with the parts of its metadata that selectors ask for.
+/// An object of any kind, with the metadata that selectors use.
 struct ClusterObject {
   let json: JSONValue
   let name: String
@@ -55,7 +55,7 @@ struct ClusterObject {
   var spec: JSONValue { json["spec"] ?? .null }
   var status: JSONValue { json["status"] ?? .null }
 
-  /// This is the owner reference of the object's controller, or null.
+  /// The owner reference of the object's controller, or null.
   var controller: JSONValue {
     json.list("metadata", "ownerReferences").first { $0["controller"]?.bool == true } ?? .null
   }
@@ -67,16 +67,16 @@ struct ClusterObject {
 }
 
 extension JSONValue {
-  /// Returns the text or the whole number below these members, or else the empty text.
+  /// Returns the string or integer at this path as a string, or else an empty string.
   func text(_ path: String...) -> String {
     let value = value(at: path)
     return value.string ?? value.int64.map { String($0) } ?? ""
   }
 
-  /// Returns the array below these members, or else an empty one.
+  /// Returns the array at this path, or else an empty array.
   func list(_ path: String...) -> [JSONValue] { value(at: path).array ?? [] }
 
-  /// These are an object's members as texts.
+  /// An object's members as strings.
   var texts: [String: String] {
     Dictionary((object?.members ?? []).map { ($0.name, $0.value.string ?? "") }) { first, _ in first
     }

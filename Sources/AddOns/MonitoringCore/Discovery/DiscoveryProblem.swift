@@ -1,7 +1,7 @@
 public import Base
 public import JSON
 
-/// An object asks for something that the monitor cannot do.
+/// A problem with an object's scrape configuration.
 public struct DiscoveryProblem: Hashable, Sendable {
   let subject: Subject
   public let message: String
@@ -23,7 +23,8 @@ public struct DiscoveryProblem: Hashable, Sendable {
     }
   }
 
-  /// Returns the problem of a namespace that has no room for the series about its objects.
+  /// Returns the problem of a namespace that has reached its limit for the series about its
+  /// objects.
   public static func tooManySeries(in namespace: String) -> DiscoveryProblem {
     DiscoveryProblem(
       subject: Subject(namespace: namespace),
@@ -31,10 +32,10 @@ public struct DiscoveryProblem: Hashable, Sendable {
         + "series about its objects are dropped", reason: "TooManySeries")
   }
 
-  /// This names the object for people, such as `PodMonitor default/web`.
+  /// A description of the object, such as `PodMonitor default/web`.
   public var object: String { "\(subject.kind) \(subject.namespace)/\(subject.name)" }
 
-  /// The Event belongs into this collection.
+  /// The path of the collection in which to create the Event.
   public var eventsPath: String { "/api/v1/namespaces/\(subject.namespace)/events" }
 
   /// Returns the Event that `kubectl describe` shows with the object.
@@ -53,7 +54,7 @@ public struct DiscoveryProblem: Hashable, Sendable {
   }
 }
 
-/// Says to the author of an object why it gives no targets.
+/// An error that explains why an object produces no targets.
 struct DiscoveryError: Error {
   let message: String
 

@@ -1,10 +1,10 @@
 import PromQL
 
-/// A page of metrics that the agents serve, which the monitor reads through the API server.
+/// A metrics endpoint of the node agents, which the monitor reads through the API server.
 public struct NodeMetricsEndpoint: Sendable {
   private let job: String
   private let path: String
-  /// Only the nodes that have this label serve the page. With nil all do.
+  /// The label of the nodes that serve the endpoint, or nil for all nodes.
   private let nodeLabel: String?
   private var metricRelabelings: [Relabeling] = []
 
@@ -14,14 +14,16 @@ public struct NodeMetricsEndpoint: Sendable {
     self.nodeLabel = nodeLabel
   }
 
-  /// Dashboards of kube-prometheus tell these apart by the label `metrics_path`.
+  /// The node agent's endpoints. The kube-prometheus dashboards distinguish them by the label
+  /// `metrics_path`.
   static let ofAgents = [
     NodeMetricsEndpoint(job: "kubelet", path: "/metrics"),
     NodeMetricsEndpoint(job: "kubelet", path: "/metrics/cadvisor"),
     resources,
   ]
 
-  /// The containers' series are on cAdvisor's page too, and sums would count them twice.
+  /// The resource endpoint without its container series. cAdvisor's endpoint has them too, and sums
+  /// would count them twice.
   private static var resources: NodeMetricsEndpoint {
     var page = NodeMetricsEndpoint(job: "kubelet", path: "/metrics/resource")
     do {

@@ -5,7 +5,8 @@ import JSON
 /// The address and the credentials of the server that an `Integration` sends to.
 public struct NotificationTarget: Sendable {
   public let url: URL
-  /// The monitor runs outside of the pods' DNS, so for a Service it dials one of the endpoints.
+  /// The address to connect to. The monitor does not use the cluster DNS, so for a Service this is
+  /// one of its endpoints.
   public let address: (host: String, port: UInt16)
   public let authorization: String?
   public let tls: ScrapeTLS
@@ -45,8 +46,8 @@ public struct NotificationTarget: Sendable {
     case failed(reason: String)
   }
 
-  /// Returns the reason why an ordinary namespace's webhook must not be called, or nil if it may.
-  /// The addresses are all that its host's name resolves to.
+  /// Returns the reason why an ordinary namespace's webhook must not be called, or nil if it may
+  /// be. `addresses` are all the addresses that its host name resolves to.
   public static func rejectionReason(of addresses: [IPAddress]) -> String? {
     addresses.first { !$0.isOpenToAllNamespaces }.map {
       "\($0) is a local address of the monitoring host: "
@@ -69,7 +70,7 @@ public struct NotificationTarget: Sendable {
     do throws(DiscoveryError) {
       var settings = ScrapeSettings(interval: .zero)
       try credentials.apply(&settings)
-      // A URL may hold a token, so the message does not repeat it.
+      // A URL may contain a token, so the message does not repeat it.
       let text = try credentials.url() ?? entry.text("url")
       guard let url = email?.server ?? URL(scraping: text),
         let port = url.effectivePort

@@ -4,7 +4,7 @@ import JSON
 /// One port of one address that an annotation or a monitor may choose to scrape.
 struct ScrapeCandidate {
   let address: String
-  /// This is empty for a pod that declares no port.
+  /// The port, which is empty for a pod that declares none.
   var port = ""
   var pod: ClusterObject?
   /// The pod's container that has the port, and its entry for that port. Both may be null.
@@ -19,12 +19,12 @@ struct ScrapeCandidate {
   var node: String { pod?.spec.text("nodeName") ?? endpoint.text("nodeName") }
   var hasTerminated: Bool { ["Succeeded", "Failed"].contains(pod?.status.text("phase")) }
 
-  /// This is the address with its port, as the label `__address__` has it.
+  /// The address and port, as in the label `__address__`.
   var authority: String {
     (address.contains(":") ? "[\(address)]" : address) + (port.isEmpty ? "" : ":" + port)
   }
 
-  /// Relabelings read these. They are those of Prometheus' roles `pod` and `endpoints`.
+  /// The meta labels for relabeling, as in the Prometheus roles `pod` and `endpoints`.
   var metaLabels: [(String, String)] {
     let all = [("namespace", namespace)] + podLabels + serviceLabels
     return all.map { ("__meta_kubernetes_" + $0, $1) }
@@ -87,7 +87,8 @@ struct ScrapeCandidates {
 
   func objects(_ role: DiscoveryRole) -> [ClusterObject] { role == .pod ? pods : services }
 
-  /// Pods that have ended are left out, since their address may be another pod's by now.
+  /// Returns an object's candidates. Terminated pods are excluded, because their address may have
+  /// been reused.
   func of(_ object: ClusterObject, as role: DiscoveryRole) -> [ScrapeCandidate] {
     let all = role == .pod ? of(pod: object) : of(service: object)
     return all.filter { !$0.address.isEmpty && !$0.hasTerminated }
@@ -105,7 +106,7 @@ struct ScrapeCandidates {
   }
 
   private func of(service: ClusterObject) -> [ScrapeCandidate] {
-    // A pod behind a Service of both families is scraped once.
+    // A pod behind a dual-stack Service is scraped only once.
     let family = service.spec.list("ipFamilies").first?.string ?? "IPv4"
     var found: [ScrapeCandidate] = []
     for slice in slicesByService[service.key] ?? [] where slice.json.text("addressType") == family {

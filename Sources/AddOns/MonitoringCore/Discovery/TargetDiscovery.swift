@@ -1,21 +1,21 @@
 public import Base
 import JSON
 
-/// The targets that the objects of a cluster ask for.
+/// The scrape targets that a cluster's objects define.
 public struct TargetDiscovery: Sendable {
   public private(set) var targets: [ScrapeTarget] = []
   public private(set) var problems: [DiscoveryProblem] = []
-  /// These collections are to be followed. Some hold just one Secret or ConfigMap.
+  /// The paths of the collections to watch. Some select a single Secret or ConfigMap.
   public private(set) var watchedPaths = Set(ClusterObjects.Collection.allCases.map(\.rawValue))
-  /// The nodes have these addresses.
+  /// The IP addresses of the nodes.
   public let nodeAddresses: Set<IPAddress>
 
-  /// The number of targets that the objects of each namespace have asked for.
+  /// The number of targets that the objects of each namespace define.
   private var counts: [String: Int] = [:]
 
   static let targetsMax = 10_000
 
-  /// Targets that name no interval get `interval`.
+  /// `interval` is the default scrape interval.
   public init(_ objects: ClusterObjects, interval: Duration, nodePages: [NodeMetricsEndpoint] = [])
   {
     let (nodes, candidates) = (objects[.nodes], ScrapeCandidates(objects))

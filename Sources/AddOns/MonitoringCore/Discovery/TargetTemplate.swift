@@ -3,12 +3,12 @@ import HTTP
 import JSON
 import PromQL
 
-/// Makes targets of candidates. Until then the parts of the URL are labels, as in Prometheus, so
-/// that relabelings can change them.
+/// Creates targets from candidates. As in Prometheus, the parts of the URL are labels until then,
+/// so that relabeling can change them.
 struct TargetTemplate {
   let pool: String
   var settings: ScrapeSettings
-  /// The empty text stands for `http` and for `/metrics`.
+  /// The scheme and the path. Empty strings mean `http` and `/metrics`.
   var scheme = ""
   var path = ""
   var parameters: [String: [String]] = [:]
@@ -56,8 +56,9 @@ struct TargetTemplate {
     return url
   }
 
-  /// The monitor runs on a control host. Whoever may write to one namespace must not make it call
-  /// that host's loopback, or an address that has nothing to do with the namespace's objects.
+  /// Checks a target's address. The monitor runs on a control plane host, and write access to one
+  /// namespace must not let a user make it connect to that host's loopback, or to an address
+  /// unrelated to the namespace's objects.
   private static func check(_ host: String, belongsTo candidate: ScrapeCandidate)
     throws(DiscoveryError)
   {
@@ -68,7 +69,7 @@ struct TargetTemplate {
         "the host in the __address__ label is \(host); it must be the IP address "
           + "of the endpoint or of its node")
     }
-    // Pods that are processes have the loopback's address.
+    // Pods that run as host processes have the loopback address.
     let isOwnLoopback = address.isLoopback && host == status.text("podIP")
     guard isOwnLoopback || address.isOpenToAllNamespaces
     else {

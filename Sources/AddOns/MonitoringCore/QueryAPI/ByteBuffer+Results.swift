@@ -2,7 +2,7 @@ import Base
 import JSON
 import PromQL
 
-/// Writes a query's result as JSON. It may have millions of samples, so no tree is built of it.
+/// Writes a query's result as JSON. It may have millions of samples, so no JSON tree is built.
 extension ByteBuffer {
   mutating func write(_ result: QueryResult, at time: Int64) {
     write(#"{"status":"success","data":{"resultType":"#)
@@ -43,7 +43,7 @@ extension ByteBuffer {
     writePair(sample.time, isPlain ? GoFloat.fixed(value) : GoFloat.scientific(value))
   }
 
-  /// Unlike a sample's time, that of a scalar or a string has no zeros at its end.
+  /// Writes a scalar or a string. Unlike a sample's time, its time has no trailing zeros.
   private mutating func writeSingle(_ value: String, at time: Int64) {
     write("[\(GoFloat.fixed(Double(time) / 1000)),\(JSONValue.string(value).text())]")
   }

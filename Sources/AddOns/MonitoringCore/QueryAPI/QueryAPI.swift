@@ -2,21 +2,22 @@ public import Base
 public import JSON
 public import PromQL
 
-/// Answers the part of Prometheus' HTTP API that reads samples, as Prometheus 2.42 does.
+/// Serves the part of the Prometheus HTTP API that reads samples, as Prometheus 2.42 does.
 public enum QueryAPI {
-  /// The status is that of HTTP.
+  /// An HTTP status and body.
   public typealias Response = (status: Int, body: Bytes)
 
-  /// Grafana chooses its requests by the version, so it names the Prometheus whose API this is.
+  /// Reports the Prometheus version whose API is implemented, because Grafana chooses its requests
+  /// by the version.
   private static let buildInformation: JSONValue = [
     "version": "2.42.0", "revision": .string("keelson-\(ProductVersion.text)"), "branch": "",
     "buildUser": "", "buildDate": "", "goVersion": "",
   ]
 
-  /// Answers a request, or returns nil if the path is not one of this API.
+  /// Handles a request, or returns nil if the path is not part of this API.
   ///
-  /// The parameters are those of the posted form and of the URL, decoded. The present time counts
-  /// milliseconds since 1970. A query may compute for seconds, within `QueryLimits`.
+  /// `parameters` are the decoded parameters of the posted form and of the URL. `now` is in
+  /// milliseconds since 1970. A query may run for seconds, within `QueryLimits`.
   public static func handle(
     path: String, parameters: [(String, String)], now: Int64, source: some SeriesSource
   ) -> Response? {
@@ -43,28 +44,28 @@ public enum QueryAPI {
     }
   }
 
-  /// Returns the media type of the answers at a path.
+  /// Returns the media type of the responses at a path.
   public static func contentType(of path: String) -> String {
     path == "/federate" ? "text/plain; version=0.0.4; charset=utf-8" : "application/json"
   }
 
-  /// Puts data into the envelope that all answers of the API have.
+  /// Wraps data in the API's response envelope.
   public static func success(_ data: JSONValue) -> Response {
     let envelope: JSONValue = ["status": "success", "data": data]
     return (200, Bytes(envelope.text()))
   }
 
-  /// Refuses a request whose parameters are wrong.
+  /// Returns the response for a request with invalid parameters.
   public static func badRequest(_ message: String) -> Response {
     failure(400, type: "bad_data", message)
   }
 
-  /// Refuses a request that may be made again later.
+  /// Returns the response for a request that may be retried later.
   public static func unavailable(_ message: String) -> Response {
     failure(503, type: "unavailable", message)
   }
 
-  /// Puts warnings into an answer's envelope. An answer in plain text has no place for them.
+  /// Adds warnings to a response's envelope. A plain-text response is returned unchanged.
   public static func adding(_ warnings: [String], to response: Response) -> Response {
     guard !warnings.isEmpty, response.body.hasPrefix("{\"") else { return response }
     let start = "{\"warnings\":\(JSONValue.array(warnings.map(JSONValue.string)).text()),"

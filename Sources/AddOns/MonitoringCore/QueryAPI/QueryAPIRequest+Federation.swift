@@ -1,7 +1,7 @@
 import Base
 import PromQL
 
-/// Answers `/federate`, which another Prometheus scrapes.
+/// Serves `/federate`, which another Prometheus scrapes.
 extension QueryAPIRequest {
   /// Writes the latest sample of each selected series in the text format.
   func federation() throws -> Bytes {

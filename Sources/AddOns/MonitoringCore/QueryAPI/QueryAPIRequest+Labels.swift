@@ -2,7 +2,7 @@ import Base
 import JSON
 import PromQL
 
-/// Answers the requests that list series, labels' names and their values.
+/// Handles the requests that list series, label names and label values.
 extension QueryAPIRequest {
   func series() throws -> JSONValue {
     guard !selectors.isEmpty else { throw BadRequest("no match[] parameter provided") }
@@ -22,7 +22,7 @@ extension QueryAPIRequest {
     .array(try limited(texts.sorted()).map(JSONValue.string))
   }
 
-  /// Without a `match[]` all series of the time are selected.
+  /// Returns the selected series. Without `match[]`, all series in the time range are selected.
   private func selected() throws -> [Labels] {
     let start = try time("start", default: QueryLimits.times.lowerBound)
     let end = try time("end", default: QueryLimits.times.upperBound)

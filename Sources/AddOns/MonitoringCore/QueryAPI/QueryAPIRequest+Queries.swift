@@ -2,10 +2,10 @@ import Base
 import JSON
 import PromQL
 
-/// Answers the requests that carry a query.
+/// Handles the requests that contain a query.
 extension QueryAPIRequest {
   private static let stepsMax: Int64 = 11_000
-  /// An answer of so many samples is about 150 MB of JSON.
+  /// The maximum number of samples in a response, which is about 150 MB of JSON.
   private static let responseSamplesMax = 5_000_000
 
   func instantQuery() throws -> Bytes {
@@ -13,7 +13,7 @@ extension QueryAPIRequest {
     return try Self.body(of: try query().evaluate(at: time, over: source), at: time)
   }
 
-  /// Answers the link in an alert. Prometheus draws a page there; this gives the values as JSON.
+  /// Serves the link in an alert. Prometheus shows a graph there; this returns the values as JSON.
   func linkedQuery() throws -> Bytes {
     try QueryAPIRequest(parameters: [("query", self["g0.expr"])], now: now, source: source)
       .instantQuery()
@@ -45,7 +45,8 @@ extension QueryAPIRequest {
     return try Self.body(of: .matrix(series), at: end)
   }
 
-  /// Exemplars are not stored, as in a Prometheus without that feature flag. Grafana asks anyway.
+  /// Returns an empty list: exemplars are not stored, as in Prometheus without that feature flag,
+  /// but Grafana requests them.
   func exemplars() throws(BadRequest) -> JSONValue {
     _ = try query()
     return []

@@ -1,7 +1,7 @@
 import Base
 import PromQL
 
-/// One request to the API. This file reads its parameters.
+/// One request to the query API, with accessors for its parameters.
 struct QueryAPIRequest {
   let parameters: [(String, String)]
   let now: Int64
@@ -9,7 +9,7 @@ struct QueryAPIRequest {
 
   private static let selectorsMax = 100
 
-  /// Go's client sends these texts for "since ever" and "for ever".
+  /// The strings that the Go client sends for the minimum and maximum time.
   private static let extremeTimes = [
     "-292273086-05-16T16:47:06Z": QueryLimits.times.lowerBound,
     "292277025-08-18T07:12:54.999999999Z": QueryLimits.times.upperBound,
@@ -66,7 +66,7 @@ struct QueryAPIRequest {
 
   var selectors: [String] { parameters.filter { $0.0 == "match[]" }.map(\.1) }
 
-  /// Cuts a list down to the parameter `limit`, where 0 means all.
+  /// Truncates a list to the parameter `limit`, where 0 means no limit.
   func limited<Element>(_ list: [Element]) throws(BadRequest) -> ArraySlice<Element> {
     guard let limit = self["limit"].isEmpty ? 0 : Int(self["limit"]), limit >= 0 else {
       throw BadRequest("limit", "limit must be a non-negative number")
@@ -75,7 +75,7 @@ struct QueryAPIRequest {
   }
 }
 
-/// Says what is wrong with a request's parameters.
+/// An error in a request's parameters.
 struct BadRequest: Error, CustomStringConvertible {
   let description: String
 

@@ -2,7 +2,7 @@ public import Base
 public import JSON
 public import PromQL
 
-/// The `data` of the pages below `/api/v1/status`, with the fields that have a meaning here.
+/// The `data` of the endpoints under `/api/v1/status`, with the fields that apply to this monitor.
 public struct StatusEndpoints: Sendable {
   private let start: WallTime
   private let interval: JSONValue
@@ -10,7 +10,7 @@ public struct StatusEndpoints: Sendable {
   private let bytesMax: Int
   private let externalURL: String
 
-  /// A ranking has this many entries.
+  /// The number of entries in a ranking.
   private static let rankingLength = 10
 
   public init(
@@ -23,13 +23,14 @@ public struct StatusEndpoints: Sendable {
     self.externalURL = externalURL
   }
 
-  /// Targets and rules come from objects, so the configuration has only its global part.
+  /// The configuration, which has only its global section, because targets and rules come from
+  /// objects.
   public var configuration: JSONValue {
     let file: JSONValue = ["global": ["scrape_interval": interval]]
     return ["yaml": .string(file.yaml)]
   }
 
-  /// The settings appear under the names of Prometheus' flags, since clients look for those.
+  /// The settings, under the names of the Prometheus flags that clients look for.
   public var flags: JSONValue {
     let lookback = Milliseconds.text(ofDuration: QueryLimits.lookbackMilliseconds)
     return [
@@ -44,7 +45,7 @@ public struct StatusEndpoints: Sendable {
     ["startTime": .string(start.rfc3339), "storageRetention": retention]
   }
 
-  /// Ranks metrics and labels by their series, which shows what fills the memory.
+  /// Ranks metrics and labels by their number of series, which shows what uses the memory.
   public static func storage(_ head: HeadContents) -> JSONValue {
     var seriesByPair: [Labels.Pair: Int] = [:]
     for pair in head.series.lazy.flatMap(\.pairs) { seriesByPair[pair, default: 0] += 1 }

@@ -24,7 +24,8 @@ public struct Relabeling: Equatable, Sendable {
     }
   }
 
-  /// The labels have grown too large. Each step can double them, so a few could fill the memory.
+  /// An error for labels that have grown too large. Each step can double them, so a few steps could
+  /// exhaust the memory.
   public struct Overflow: Error, CustomStringConvertible {
     /// The annotations of a pod and its Service are labels here, and may have 256 KiB each.
     private static let bytesMax = 1 << 20
@@ -59,7 +60,7 @@ public struct Relabeling: Equatable, Sendable {
     static func == (left: Self, right: Self) -> Bool { left.text == right.text }
   }
 
-  /// The regular expression has to match a whole value.
+  /// The regular expression must match the entire value.
   public init(_ action: Action, regex: String = "(.*)") throws(PatternError) {
     self.action = action
     self.regex = AnchoredRegex(text: regex, pattern: try CapturingPattern("^(?:\(regex))$"))

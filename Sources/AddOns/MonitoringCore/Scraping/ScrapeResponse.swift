@@ -2,12 +2,12 @@ public import Base
 import Deflate
 public import HTTP
 
-/// A target's answer.
+/// A target's response to a scrape.
 public struct ScrapeResponse: Sendable {
   let body: Bytes
   let isOpenMetrics: Bool
 
-  /// A scrape asks for these formats.
+  /// The `Accept` header of a scrape.
   public static let acceptedTypes: Bytes =
     "application/openmetrics-text;version=1.0.0,text/plain;version=0.0.4;q=0.5,*/*;q=0.1"
   private static let bytesMax = 16 << 20
@@ -17,7 +17,8 @@ public struct ScrapeResponse: Sendable {
     self.isOpenMetrics = isOpenMetrics
   }
 
-  /// Fails unless the status is 200. Some targets compress their page without being asked.
+  /// Throws unless the status is 200. Some targets compress the response although that was not
+  /// requested.
   public init(status: StatusCode, fields: HeaderFields, body: Bytes) throws(ScrapeFailure) {
     guard status == .ok else { throw .status(status, location: fields["location"]?.text) }
     isOpenMetrics = fields["content-type"]?.hasPrefix("application/openmetrics-text") == true
@@ -37,7 +38,7 @@ public enum ScrapeFailure: Error, Equatable, Sendable, CustomStringConvertible {
   case status(StatusCode, location: String?)
   case syntax(SyntaxProblem, line: Int)
   case tooManySamples(limit: Int)
-  /// The samples of the series that the storage had room for are stored all the same.
+  /// The series limit was reached. The samples of the series that fit are still stored.
   case tooManySeries(limit: Int)
 
   public var description: String {

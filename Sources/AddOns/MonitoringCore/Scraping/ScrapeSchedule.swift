@@ -3,7 +3,7 @@ import PromQL
 
 /// The times at which a target is scraped, in milliseconds since 1970.
 ///
-/// Each target has a fixed place within its interval, which spreads the load.
+/// Each target has a fixed offset within its interval, which spreads the load.
 public struct ScrapeSchedule: Sendable {
   private let interval: Int64
   private let phase: Int64
@@ -17,18 +17,20 @@ public struct ScrapeSchedule: Sendable {
     phase = Int64(CRC32C.checksum(Bytes(name))) % interval / Self.granularity * Self.granularity
   }
 
-  /// A scrape that is no later than this counts as punctual.
+  /// The maximum delay at which a scrape counts as on time.
   private var tolerance: Int64 { interval / 20 }
 
-  /// A new target is scraped within a second, since its author waits to see it.
+  /// Returns the time of the first scrape. It is within a second, so that a new target appears
+  /// promptly.
   public func first(after now: Int64) -> Int64 { alignedTime(after: now, every: 1000) }
 
-  /// Returns the time of the scrape that follows the one of `last`. Missed ones are left out.
+  /// Returns the time of the scrape after the one at `last`. Missed scrapes are skipped.
   public func next(after last: Int64, now: Int64) -> Int64 {
     alignedTime(after: min(max(last, now - tolerance), now + tolerance), every: interval)
   }
 
-  /// The samples of a punctual scrape get the planned time, since even steps cost no storage.
+  /// Returns the timestamp for a scrape's samples. An on-time scrape gets the planned time, because
+  /// regular intervals need no storage.
   public func sampleTime(planned: Int64, now: Int64) -> Int64 {
     abs(now - planned) <= tolerance ? planned : now
   }

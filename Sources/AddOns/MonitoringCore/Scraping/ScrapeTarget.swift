@@ -2,22 +2,22 @@ public import Base
 public import HTTP
 public import PromQL
 
-/// A page of metrics that is read again and again.
+/// A metrics endpoint that is scraped periodically.
 public struct ScrapeTarget: Equatable, Sendable {
-  /// The pool names what asked for the target, such as `podMonitor/default/web/0`.
+  /// The scrape pool, which identifies what defined the target, such as `podMonitor/default/web/0`.
   public let pool: String
   public let source: Source
-  /// Every series of the target gets these, among them `job` and `instance`.
+  /// The labels for every series of the target, including `job` and `instance`.
   public let labels: Labels
   public let settings: ScrapeSettings
-  /// The object that has asked for the target. Nil for the cluster's own targets.
+  /// The object that defined the target, or nil for the cluster's own targets.
   var origin: DiscoveryProblem.Subject?
 
   public enum Source: Hashable, Sendable, CustomStringConvertible {
     case url(URL)
-    /// The API server serves the page at this path.
+    /// The API server serves the metrics at this path.
     case apiServer(path: String)
-    /// The monitor makes the page of this name itself.
+    /// The monitor generates the metrics with this name itself.
     case builtIn(String)
 
     public var description: String {
@@ -29,7 +29,7 @@ public struct ScrapeTarget: Equatable, Sendable {
     }
   }
 
-  /// A target stays the same one while only its settings change.
+  /// The identity of a target, which does not change when only its settings do.
   public struct Identity: Hashable, Sendable {
     let source: Source
     let labels: Labels
@@ -42,8 +42,8 @@ public struct ScrapeTarget: Equatable, Sendable {
     self.settings = settings
   }
 
-  /// Makes a static target, or returns nil if the address is neither a URL nor `HOST:PORT`. The
-  /// path is `/metrics` unless the address has one.
+  /// Creates a static target, or returns nil if the address is neither a URL nor `HOST:PORT`. The
+  /// path defaults to `/metrics`.
   public init?(job: String, address: String, settings: ScrapeSettings) {
     guard let given = URL(scraping: address.contains("://") ? address : "http://" + address),
       let url = given.path.isEmpty && given.query == nil ? URL(scraping: "\(given)/metrics") : given
@@ -89,12 +89,13 @@ public struct ScrapeTarget: Equatable, Sendable {
   }
 }
 
-/// The way in which a target is scraped.
+/// The settings for scraping a target.
 public struct ScrapeSettings: Equatable, Sendable {
   public var interval: Duration
-  /// A scrape may take this long, or its interval if that is shorter.
+  /// The scrape timeout. The interval applies instead if it is shorter.
   public var timeout = Duration.seconds(10)
-  /// A page's own labels win over the target's. Otherwise they get the prefix `exported_`.
+  /// Whether exposed labels override the target's labels. Otherwise they get the prefix
+  /// `exported_`.
   public var honorsLabels = false
   /// The labels for which the target's value wins even with `honorsLabels`.
   var enforcedLabels: [String] = []
@@ -102,12 +103,12 @@ public struct ScrapeSettings: Equatable, Sendable {
   /// A scrape fails if more samples than this are left after relabeling.
   public var samplesMax = ScrapeSettings.linesMax
   public var metricRelabelings: [Relabeling] = []
-  /// This is the value of the header `Authorization`.
+  /// The value of the `Authorization` header.
   public var authorization: String?
   public var tls = ScrapeTLS()
 
   public static let intervals = Duration.seconds(1)...Duration.seconds(86_400)
-  /// A page may have this many samples before relabeling.
+  /// The maximum number of samples in a response before relabeling.
   public static let linesMax = 200_000
 
   public init(interval: Duration) {
@@ -117,19 +118,19 @@ public struct ScrapeSettings: Equatable, Sendable {
   public var effectiveTimeout: Duration { min(timeout, interval) }
 }
 
-/// The way in which both sides of an HTTPS scrape prove who they are.
+/// The TLS settings of an HTTPS scrape.
 public struct ScrapeTLS: Hashable, Sendable {
   public var trust = Trust.system
   public var identity: Identity?
-  /// The target's certificate must bear this name in place of the URL's host.
+  /// The name that the target's certificate must have, instead of the URL's host.
   public var serverName: String?
 
-  /// The authorities that may have signed the target's certificate.
+  /// The CAs that may have signed the target's certificate.
   public enum Trust: Hashable, Sendable {
     case system
     case file(String)
     case pem(Bytes)
-    /// The user has asked that the certificate is not checked.
+    /// The certificate is not verified, at the user's request.
     case skipVerification
   }
 

@@ -1,12 +1,13 @@
 import Base
 import PromQL
 
-/// Turns the pages of one target into stored samples. Times count milliseconds since 1970.
+/// Stores the samples from the scrapes of one target. Times are in milliseconds since 1970.
 ///
-/// A page is stored whole or not at all. Each scrape also stores `up` and the `scrape_*` series.
+/// A response is stored completely or not at all. Each scrape also stores `up` and the `scrape_*`
+/// series.
 public struct Scraper: Sendable {
   public let target: ScrapeTarget
-  /// This is nil before the first scrape.
+  /// The result of the last scrape, or nil before the first.
   public private(set) var lastScrape: Report?
   public private(set) var metadata: [String: MetricMetadata] = [:]
   private var cache = SeriesCache()
@@ -17,11 +18,12 @@ public struct Scraper: Sendable {
     public let time: Int64
     public let seconds: Double
     public fileprivate(set) var failure: ScrapeFailure?
-    /// This many samples were no later than the last one of their series.
+    /// The number of samples that were not later than the last sample of their series.
     public fileprivate(set) var outOfOrderCount = 0
-    /// This many samples were more than an hour old, or ten minutes ahead.
+    /// The number of samples that were more than an hour old, or more than ten minutes in the
+    /// future.
     public fileprivate(set) var outOfBoundsCount = 0
-    /// The namespaces for whose series on one of the cluster's own targets there was no room.
+    /// The namespaces whose series on one of the cluster's own targets exceeded their share.
     public fileprivate(set) var fullNamespaces: Set<String> = []
     fileprivate var scrapedCount = 0
     fileprivate var postRelabelingCount = 0
@@ -48,10 +50,11 @@ public struct Scraper: Sendable {
     let ownTime: Int64?
   }
 
-  /// A sample's own time may be this far from the scrape's. One far ahead would block its series.
+  /// The allowed offset of a sample's own timestamp from the scrape time. A sample far in the
+  /// future would block its series.
   private static let timeOffsets: ClosedRange<Int64> = -3_600_000...600_000
 
-  /// Metadata is taken from this many comments of a page. A metric usually has two.
+  /// The maximum number of comments from which metadata is read. A metric usually has two.
   private static let commentsMax = 30_000
 
   public init(_ target: ScrapeTarget) {
@@ -59,12 +62,12 @@ public struct Scraper: Sendable {
     reportSeries = Report.metrics.map { name in
       var labels = target.labels
       labels[Labels.metricName] = name
-      // Too many series must not crowd out the very ones that tell of it.
+      // These series report an exceeded series limit, so the limit must not apply to them.
       return SeriesHandle(labels, ignoresLimit: true)
     }
   }
 
-  /// Stores the outcome of a scrape that began at `time`.
+  /// Stores the outcome of a scrape that started at `time`.
   @discardableResult
   public mutating func store(
     _ outcome: Result<ScrapeResponse, ScrapeFailure>, at time: Int64, took duration: Duration,
@@ -86,7 +89,7 @@ public struct Scraper: Sendable {
     return report
   }
 
-  /// Marks all series as stale, since the target is gone.
+  /// Marks all series as stale, because the target was removed.
   public mutating func markAllStale(at now: Int64, into writer: inout SeriesWriter) {
     guard let lastScrape else { return }
     let marker = Sample(time: max(now, lastScrape.time + 1), value: Sample.staleMarker)

@@ -1,10 +1,10 @@
 import Base
 import PromQL
 
-/// The series that a target has exposed lately, by their text in its page.
+/// The series that a target has recently exposed, by their text in the response.
 ///
-/// A known series is neither parsed nor relabeled again. Pages keep their order, so it is mostly
-/// found by one comparison with the entry that followed the last time.
+/// A known series is neither parsed nor relabeled again. Responses usually keep their order, so a
+/// series is mostly found by one comparison with the entry that followed in the last scrape.
 struct SeriesCache {
   private var entries: [Entry] = []
   private var indexByText: [Bytes: Int] = [:]
@@ -13,23 +13,24 @@ struct SeriesCache {
 
   private struct Entry {
     let text: Bytes
-    /// This is nil if relabeling drops the series.
+    /// The series, or nil if relabeling drops it.
     var series: SeriesHandle?
     var successor: Int
     var lastPage = 0
-    /// A stale marker is owed when the series is no longer exposed.
+    /// Whether a stale marker must be written when the series is no longer exposed.
     var isLive = false
   }
 
   var count: Int { entries.count }
 
-  /// All entries count as missing until `place(of:)` finds them again.
+  /// Starts a scrape. All entries count as missing until `entryIndex(of:in:)` finds them again.
   mutating func beginPage() {
     pageNumber += 1
     lastIndex = nil
   }
 
-  /// Returns the entry of a series, or nil if it is dropped. A place holds until `endPage`.
+  /// Returns the index of a series' entry, or nil if the series is dropped. The index is valid
+  /// until `endPage`.
   mutating func entryIndex(of text: Bytes, in target: borrowing ScrapeTarget) throws(SyntaxProblem)
     -> Int?
   {
@@ -44,7 +45,7 @@ struct SeriesCache {
     return entries[entryIndex].series == nil ? nil : entryIndex
   }
 
-  /// The text is a copy, since a slice would keep its whole page in memory.
+  /// Adds an entry. The text is a copy, because a slice would keep the entire response in memory.
   private mutating func add(_ text: [UInt8], of target: ScrapeTarget) throws(SyntaxProblem) -> Int {
     let exposed = try SeriesText.labels(in: text[...])
     let series = try target.storedLabels(for: exposed).map {
@@ -57,7 +58,8 @@ struct SeriesCache {
 
   func owner(at index: Int) -> String { entries[index].series?.namespace ?? SeriesShares.cluster }
 
-  /// As in Prometheus, a series whose samples bring their own time gets no stale marker.
+  /// Appends a sample. As in Prometheus, a series whose samples have their own timestamps gets no
+  /// stale marker.
   mutating func append(
     _ sample: Sample, at index: Int, hasOwnTime: Bool, to writer: inout SeriesWriter
   ) -> SeriesWriter.Outcome? {
@@ -66,7 +68,8 @@ struct SeriesCache {
     return outcome
   }
 
-  /// Marks the missing series as stale. They are forgotten once they are a quarter of all.
+  /// Marks the missing series as stale. They are removed from the cache once they exceed a quarter
+  /// of it.
   mutating func endPage(at time: Int64, into writer: inout SeriesWriter) {
     var missingCount = 0
     for index in entries.indices where entries[index].lastPage != pageNumber {

@@ -2,12 +2,12 @@ import Base
 public import JSON
 public import PromQL
 
-/// The `data` of the pages of Prometheus' API that tell of targets.
+/// The `data` of the Prometheus API endpoints that describe targets.
 public struct TargetEndpoints {
   private let scrapers: [Scraper]
   private let parameters: [String: String]
 
-  /// A list of metadata ends after this many entries.
+  /// The maximum number of entries in a metadata list.
   private static let entriesMax = 100_000
 
   public init(_ scrapers: [Scraper], parameters: [(String, String)]) {
@@ -17,7 +17,7 @@ public struct TargetEndpoints {
     self.parameters = Dictionary(parameters.filter { !$1.isEmpty }) { first, _ in first }
   }
 
-  /// This is `/api/v1/targets`. Targets that relabeling has dropped are not remembered.
+  /// The data of `/api/v1/targets`. Targets that relabeling has dropped are not recorded.
   public var targets: JSONValue {
     let shown = scrapers.filter {
       parameters["state"] != "dropped" && [nil, $0.target.pool].contains(parameters["scrapePool"])
@@ -25,7 +25,7 @@ public struct TargetEndpoints {
     return ["activeTargets": .array(shown.map(Self.entry)), "droppedTargets": []]
   }
 
-  /// This is `/api/v1/metadata`.
+  /// The data of `/api/v1/metadata`.
   public var metadata: JSONValue {
     var found: [String: [MetricMetadata]] = [:]
     for scraper in scrapers {

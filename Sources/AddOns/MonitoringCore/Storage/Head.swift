@@ -1,13 +1,13 @@
 import Base
 import PromQL
 
-/// The latest samples, in memory. Each head begins empty, so series that have ended cost no memory
-/// once their head has become a block.
+/// The latest samples, in memory. Each head starts empty, so inactive series use no memory once
+/// their head has become a block.
 struct Head {
-  /// Heads are numbered in the order of their making. The log and the block bear the same number.
+  /// The sequence number of the head. Its log and its block have the same number.
   let number: Int
   private(set) var index = SeriesLabelIndex()
-  /// This is nil until the first sample.
+  /// The time range of the samples, or nil until the first sample.
   private(set) var times: ClosedRange<Int64>?
   /// While a query holds a copy of the head, an append copies one page instead of all rows.
   private var pages: [[Row]] = []
@@ -23,7 +23,7 @@ struct Head {
 
     var chunkCount: Int { fullChunks.count + (openChunk.isEmpty ? 0 : 1) }
 
-    /// These bytes are for `Chunk.read`.
+    /// The encoded chunks, for `Chunk.read`.
     var chunks: Bytes {
       var buffer = ByteBuffer()
       for chunk in fullChunks { buffer.write(chunk) }
@@ -53,7 +53,7 @@ struct Head {
 
   subscript(row: Int) -> Row { pages[row / Self.rowsPerPage][row % Self.rowsPerPage] }
 
-  /// Returns the codec that the row's next value will go through.
+  /// Returns the codec for the row's next value.
   func codec(of row: Int) -> ValueCodec { self[row].openChunk.codec }
 
   /// Adds a series that the head does not have, and returns its row.

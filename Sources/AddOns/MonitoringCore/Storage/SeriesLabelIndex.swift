@@ -2,10 +2,10 @@ import Base
 import Deflate
 import PromQL
 
-/// Finds series by their labels. The series are rows, numbered from 0 in the order of their coming.
+/// Finds series by their labels. The series are rows, numbered from 0 in insertion order.
 struct SeriesLabelIndex {
   private(set) var count = 0
-  /// For each label's name and value, this holds the rows that have it, in rising order.
+  /// The rows for each label name and value, in ascending order.
   private var postings: [String: [String: [Int32]]] = [:]
 
   init(_ series: [Labels] = []) {
@@ -19,10 +19,11 @@ struct SeriesLabelIndex {
     count += 1
   }
 
-  /// Returns the rows that all matchers accept, in rising order.
+  /// Returns the rows that all matchers accept, in ascending order.
   func rows(matching matchers: [LabelMatcher]) -> [Int] {
     var chosen: [Int32]?
-    // The matchers that need their label come first, since they spare the list of all rows.
+    // Matchers that require their label come first, because they avoid building the list of all
+    // rows.
     for matcher in matchers.filter({ !$0.accepts("") }) + matchers.filter({ $0.accepts("") }) {
       let needsLabel = !matcher.accepts("")
       let listed = rows(where: matcher, returns: needsLabel)
@@ -36,7 +37,8 @@ struct SeriesLabelIndex {
     return chosen?.map { Int($0) } ?? Array(0..<count)
   }
 
-  /// Lists the rows that have the matcher's label with a value that gets this verdict.
+  /// Lists the rows that have the matcher's label with a value for which the matcher returns
+  /// `isAccepted`.
   private func rows(where matcher: LabelMatcher, returns isAccepted: Bool) -> [Int32] {
     let values = postings[matcher.name] ?? [:]
     if matcher.relation == (isAccepted ? .equals : .differs) { return values[matcher.value] ?? [] }
@@ -51,7 +53,7 @@ struct SeriesLabelIndex {
     }
   }
 
-  /// Puts the labels of some rows together again. That takes one pass over the whole index.
+  /// Reconstructs the labels of some rows. This takes one pass over the entire index.
   func labels(of rows: [Int]) -> [Labels] {
     var positions = [Int?](repeating: nil, count: count)
     for (position, row) in rows.enumerated() { positions[row] = position }
@@ -67,12 +69,13 @@ struct SeriesLabelIndex {
   }
 }
 
-// MARK: - In files
+// MARK: - Encoding
 
 extension SeriesLabelIndex {
   private static let inflatedBytesMax = 1 << 30
 
-  /// Rows are written as gaps. Those repeat from target to target, so they compress well.
+  /// The encoded index. Rows are delta-encoded, and the deltas repeat between targets, so they
+  /// compress well.
   var encoded: Bytes {
     guard count > 0 else { return Bytes() }
     var fields = ByteBuffer()

@@ -1,8 +1,8 @@
 /// Divides the capacity of a head between namespaces and the cluster's own jobs.
 ///
-/// The cluster can use all that is free. A namespace can grow to four times what it leaves free, so
-/// that there is always room for others. What an owner had in the previous head is kept for it, up
-/// to an equal share for a namespace, so the order of the first scrapes does not matter.
+/// The cluster can use all free capacity. A namespace can grow to four times the capacity that
+/// remains free, so that others always have some. An owner's usage in the previous head is reserved
+/// for it, up to an equal share for a namespace, so the order of the first scrapes does not matter.
 struct SeriesShares {
   private let capacity: Int
   private var used: [String: Int] = [:]
@@ -10,7 +10,7 @@ struct SeriesShares {
   /// The sum of what each owner uses or has reserved, whichever is more.
   private var committed = 0
 
-  /// The owner of the series that no namespace has asked for.
+  /// The owner of the series that belong to no namespace.
   static let cluster = ""
 
   init(capacity: Int) {
@@ -20,7 +20,7 @@ struct SeriesShares {
   /// Returns whether a namespace may have `used`, if `free` is left for the others.
   static func isWithinShare(used: Int, free: Int) -> Bool { used <= 4 * free }
 
-  /// Returns false if the owner has no room for a series of this size.
+  /// Allocates capacity for a series of this size. Returns false if the owner's share is exhausted.
   mutating func allocate(_ size: Int, for owner: String) -> Bool {
     let (own, reservation) = (used[owner] ?? 0, reserved[owner] ?? 0)
     let free = capacity - committed

@@ -1,27 +1,29 @@
-/// The bounds of a storage in time, on disk and in memory.
+/// The retention, disk and memory limits of the series storage.
 public struct SeriesStorageLimits: Sendable {
   /// A block is removed once its last sample is older than this.
   public var retention = Duration.seconds(14 * 86_400)
   /// The oldest blocks are removed while all files together have more bytes than this.
   public var bytesMax = 16 << 30
-  /// One head takes this many series.
+  /// The maximum number of series in one head.
   public var seriesMax = 500_000
 
-  /// A head has room for this many bytes of labels for each series that it may take.
+  /// The label bytes that a head allows for each series of its limit.
   static let labelBytesPerSeries = 1024
-  /// The log is written this often, so a kill loses the samples of this time at most.
+  /// The interval between log writes. A crash loses at most the samples of one interval.
   static let logInterval = Duration.seconds(2)
-  /// A disk that has failed is tried again after this time.
+  /// The delay before a failed disk write is retried.
   static let retryDelay = Duration.seconds(10)
-  /// This many heads wait in memory for a disk that fails. Then the oldest is given up.
+  /// The maximum number of heads that wait in memory while the disk fails. Beyond it, the oldest is
+  /// dropped.
   static let waitingHeadsMax = 3
-  /// A head without room for more series ends at this age, which sheds the series that have ended.
+  /// The age at which a full head is sealed, which frees the capacity of inactive series.
   static let fullHeadAgeMax = Duration.seconds(300)
 
   public init() {}
 
-  /// A head ends at this age. Blocks are removed whole, so each is a small part of what is kept.
+  /// The age at which a head is sealed. Blocks are removed as a unit, so each must be a small part
+  /// of the retention period.
   var headAgeMax: Duration { min(.seconds(7200), retention / 10) }
-  /// A head also ends at this size of its log, which bounds the memory and the time of a start.
+  /// The log size at which a head is sealed, which bounds memory use and startup time.
   var logBytesMax: Int { min(32 << 20, bytesMax / 10) }
 }

@@ -1,34 +1,35 @@
 public import Base
 
-/// Keeps the samples of all series in one folder.
+/// Stores the samples of all series in one directory.
 ///
-///     sample --> head (memory) --every 2 h--> ended head --> N-FIRST-LAST.block --> removed when
-///                 +--every 2 s--> N.log, removed once the block is durable          it is due
+///     sample --> head (memory) --every 2 h--> sealed head --> N-FIRST-LAST.block --> removed when
+///                 +--every 2 s--> N.log, removed once the block is durable           it expires
 ///
-/// One submission to the disk is under way at a time. While the disk fails, samples stay in memory
-/// and queries go on.
+/// Only one disk submission is in progress at a time. While the disk fails, samples stay in memory
+/// and queries continue.
 public struct SeriesStore: Core {
   public var writer: SeriesWriter
-  /// The last write failed for this reason. It is nil while the disk works.
+  /// The error of the last write, or nil while the disk works.
   public private(set) var diskFailure: DiskError?
   private let limits: SeriesStorageLimits
   private var log: SeriesLogFile
   private var headStart: Moment?
-  /// Ended heads and blocks are in the order of their numbers.
+  /// The sealed heads and the blocks, each ordered by number.
   private var sealed: [SealedHead]
   private var blocks: [SeriesBlock]
-  /// These files are to be removed.
+  /// The files to remove.
   private var garbage: [FilePath]
   private var running: DiskWork?
   private var isEncoding = false
-  /// The disk is left alone until then, but for removals, which may make room.
+  /// The time before which no disk writes are attempted. Removals continue, because they may free
+  /// space.
   private var retryTime: Instant?
 
   public enum Event: CoreEvent, Sendable {
     case tick
-    /// The operations of the last `perform` have ended, with this error if one failed.
+    /// The operations of the last `perform` have completed, with this error if one failed.
     case performed(DiskError?)
-    /// An `encode` has ended.
+    /// An `encode` has completed.
     case encoded(SealedHead)
   }
 
@@ -46,7 +47,7 @@ public struct SeriesStore: Core {
     case block(SeriesBlock)
   }
 
-  /// Goes on with what a folder holds. The store wants a first tick.
+  /// Resumes from the recovered state of a directory. The caller must send a first `tick`.
   public init(_ found: StorageRecovery, limits: SeriesStorageLimits) {
     self.limits = limits
     writer = SeriesWriter(headNumber: found.nextNumber, seriesMax: limits.seriesMax)
@@ -58,10 +59,10 @@ public struct SeriesStore: Core {
   public var blockBytes: Int { blocks.reduce(0) { $0 + $1.byteCount } }
   public var logBytes: Int { sealed.reduce(log.byteCount) { $0 + $1.log.byteCount } }
 
-  /// Tells whether a kill would spare all samples that came before the last tick.
+  /// Whether all samples from before the last tick would survive a crash.
   public var isDurable: Bool { log.isDurable && sealed.allSatisfy(\.log.isDurable) }
 
-  /// Returns the samples as they are now, for queries on any thread.
+  /// Returns a snapshot of the samples, for queries on any thread.
   public func snapshot(reading read: @escaping StorageSnapshot.Read) -> StorageSnapshot {
     StorageSnapshot(blocks: blocks, heads: sealed.map(\.head) + [writer.head], read: read)
   }
@@ -110,7 +111,7 @@ public struct SeriesStore: Core {
     guard let headStart else { return false }
     let age = moment.instant - headStart.instant
     let isFullAndOld = writer.isFull && age >= SeriesStorageLimits.fullHeadAgeMax
-    // The head would refuse every sample until the clock has caught up.
+    // The head would reject every sample until the clock has caught up.
     let wallAge = Duration.milliseconds(moment.wall.milliseconds - headStart.wall.milliseconds)
     let isClockSetBack = wallAge < age - .seconds(10)
     return age >= limits.headAgeMax || log.byteCount >= limits.logBytesMax || isFullAndOld
@@ -129,12 +130,12 @@ public struct SeriesStore: Core {
     }
   }
 
-  // MARK: - The disk
+  // MARK: - Disk I/O
 
   private mutating func nextWork(at now: Instant) -> (DiskWork, [DiskOperation])? {
     if let path = garbage.popLast() { return (.removal, [.remove(path)]) }
     if let retryTime, now < retryTime { return nil }
-    // A block that is ready makes its log needless, which may be the very file that fails.
+    // An encoded block makes its log unnecessary, and that log may be the file that fails.
     let logs = sealed.filter { $0.file == nil }.map(\.log) + [log]
     if let log = logs.first(where: { !$0.isDurable }) {
       return (.log(log.path, end: log.byteCount), log.operations)
@@ -183,14 +184,14 @@ public struct SeriesStore: Core {
   }
 }
 
-/// A head that takes no more samples, on its way to become a block.
+/// A head that accepts no more samples, and is about to be written as a block.
 public struct SealedHead: Sendable {
   let head: Head
   let times: ClosedRange<Int64>
   var log: SeriesLogFile
   var file: Bytes?
 
-  /// Returns the head with the bytes of its block. This may take a second.
+  /// Returns the head with the encoded bytes of its block. This may take a second.
   public func encoded() -> SealedHead {
     SealedHead(head: head, times: times, log: log, file: SeriesBlock.encode(head))
   }

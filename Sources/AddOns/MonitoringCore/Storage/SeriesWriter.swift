@@ -1,6 +1,7 @@
 public import PromQL
 
-/// A series' labels, and where the storage last had them. Keeping it spares a look-up per sample.
+/// A series' labels, and its last known row in the storage. Reusing the handle avoids a lookup for
+/// each sample.
 public struct SeriesHandle: Sendable {
   public let labels: Labels
   let namespace: String
@@ -8,30 +9,31 @@ public struct SeriesHandle: Sendable {
   fileprivate var head = -1
   fileprivate var row = 0
 
-  /// The series counts for `namespace`, or for the cluster if that is empty. One that ignores the
-  /// limit is taken even by a head that is full.
+  /// The series counts against `namespace`, or against the cluster if that is empty. With
+  /// `ignoresLimit`, even a full head accepts it.
   public init(_ labels: Labels, namespace: String = "", ignoresLimit: Bool = false) {
     (self.labels, self.namespace) = (labels, namespace)
     self.ignoresLimit = ignoresLimit
   }
 }
 
-/// Takes samples into the present head. Queries see them at once, and the log gets them soon.
+/// Appends samples to the active head. Queries see them immediately, and they are written to the
+/// log shortly afterwards.
 public struct SeriesWriter: Sendable {
   private(set) var head: Head
   private var batch = LogBatch()
   private var rows: [Labels: Int] = [:]
   private var shares: SeriesShares
   private var hasRejectedSeries = false
-  /// A head takes no more series than this.
+  /// The maximum number of series in a head.
   public let seriesMax: Int
-  /// This many samples were stored since the process began.
+  /// The number of samples stored since the process started.
   public private(set) var sampleCount = 0
 
-  /// Tells what became of a sample.
+  /// The result of appending a sample.
   public enum Outcome: Sendable {
     case stored
-    /// The series has a sample of this time, or of a later one.
+    /// The series already has a sample at this time or later.
     case outOfOrder
     case tooManySeries
   }
@@ -44,10 +46,10 @@ public struct SeriesWriter: Sendable {
     shares = SeriesShares(capacity: (overflow ? .max : capacity) / 4)
   }
 
-  /// The present head has this many series.
+  /// The number of series in the active head.
   public var seriesCount: Int { head.count }
 
-  /// Whether the head has reached its limit, or has refused a series.
+  /// Whether the head has reached its limit, or has rejected a series.
   var isFull: Bool { hasRejectedSeries || head.count >= seriesMax }
 
   @discardableResult
@@ -74,14 +76,14 @@ public struct SeriesWriter: Sendable {
     return row
   }
 
-  /// Returns the samples that came since the last call, or nil if none did.
+  /// Removes and returns the samples appended since the last call, or nil if there are none.
   mutating func takeBatch() -> LogBatch? {
     guard !batch.isEmpty else { return nil }
     defer { batch = LogBatch() }
     return batch
   }
 
-  /// Begins the next head, and returns the present one.
+  /// Starts the next head, and returns the previous one.
   mutating func rotateHead() -> Head {
     precondition(batch.isEmpty, "the log has all samples of a head that ends")
     (shares, hasRejectedSeries) = (shares.next, false)

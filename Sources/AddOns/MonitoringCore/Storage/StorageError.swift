@@ -3,7 +3,7 @@ public import Base
 /// The reason why a file of the storage cannot be used.
 public enum StorageError: Error, Equatable, Sendable, CustomStringConvertible {
   case disk(DiskError)
-  /// The part of the file that begins at this byte fails its checksum, or is cut short.
+  /// The part of the file that starts at this offset fails its checksum, or is truncated.
   case damaged(FilePath, offset: Int)
   case unknownVersion(FilePath, Int)
 

@@ -1,20 +1,21 @@
 public import Base
 
-/// The contents of a storage's folder at a start. Files of other names are left alone.
+/// The contents of a storage directory at startup. Files with other names are ignored.
 ///
-/// No log is ever continued. Each becomes a block, so a torn tail needs no repair.
+/// A log is never appended to after a restart. Each becomes a block, so a torn tail needs no
+/// repair.
 public struct StorageRecovery {
-  /// These tell of samples that are lost.
+  /// The warnings about lost samples.
   public private(set) var notes: [LogMessage] = []
   private(set) var blocks: [SeriesBlock] = []
   private(set) var heads: [SealedHead] = []
   private(set) var garbage: [FilePath] = []
   private(set) var nextNumber = 1
 
-  /// Stands for an empty folder.
+  /// Creates the state of an empty directory.
   public init() {}
 
-  /// Reads the logs, and the names of the blocks. Fails if the disk does, or if a log is of a later
+  /// Reads the logs, and the names of the blocks. Throws on a disk error, or if a log has a later
   /// version.
   public init(reading disk: some Disk) throws(StorageError) {
     var logs: [(number: Int, file: Bytes)] = []

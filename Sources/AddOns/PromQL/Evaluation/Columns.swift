@@ -1,17 +1,17 @@
 /// The samples of several series, ordered by step. A column holds the values of one step, in the
 /// order of their series.
 struct Columns {
-  /// All columns lie here one behind the other.
+  /// All columns, concatenated.
   private var values: [Double]
-  /// For each index into a column, this has the index of the series that the value came from.
+  /// For each index into a column, the index of the series that the value came from.
   private(set) var owners: [Int]
-  /// Column n begins at `starts[n]` and ends at the next one's start.
+  /// Column n starts at `starts[n]` and ends at the start of the next.
   private var starts: [Int]
   private let steps: EvaluationSteps
-  /// No step outside of these has a value.
+  /// The range of steps outside which there are no values.
   let occupied: Range<Int>
 
-  /// Sorts by counting, in a time that is linear in the samples and the occupied steps.
+  /// Uses a counting sort, in time linear in the samples and the occupied steps.
   init(_ members: [TimeSeries], at steps: EvaluationSteps) {
     let first = members.compactMap { $0.samples.first?.time }.min().map(steps.index(at:)) ?? 0
     let last = members.compactMap { $0.samples.last?.time }.max().map(steps.index(at:)) ?? -1
@@ -40,7 +40,7 @@ struct Columns {
     return values[starts[step - occupied.lowerBound]..<starts[step - occupied.lowerBound + 1]]
   }
 
-  /// Makes one sample of each column that has values.
+  /// Returns one sample for each non-empty column.
   func reduce(_ value: (ArraySlice<Double>, _ step: Int) -> Double) -> [Sample] {
     occupied.compactMap { step in
       let column = self[step]
@@ -50,7 +50,7 @@ struct Columns {
 }
 
 extension Evaluator {
-  /// Makes the columns and charges for their steps, which may be many more than their samples.
+  /// Builds the columns, and charges for their steps, which may far outnumber their samples.
   func columns(of members: [TimeSeries], at steps: EvaluationSteps) throws(QueryEvaluationError)
     -> Columns
   {

@@ -12,7 +12,7 @@ struct EvaluationSteps: RandomAccessCollection {
     endIndex = end < start ? 0 : Int((end - start) / interval) + 1
   }
 
-  /// A subquery's steps are multiples of its interval, so they stay in place as the query moves.
+  /// A subquery's steps are multiples of its interval, so they do not shift with the query time.
   init(multiplesOf interval: Int64, in times: ClosedRange<Int64>) {
     let multiple = times.lowerBound / interval * interval
     let first = multiple < times.lowerBound ? multiple + interval : multiple
@@ -21,12 +21,13 @@ struct EvaluationSteps: RandomAccessCollection {
 
   subscript(index: Int) -> Int64 { start + Int64(index) * interval }
 
-  /// The time must be that of a step.
+  /// Returns the index of a step. `time` must be the time of a step.
   func index(at time: Int64) -> Int { Int((time - start) / interval) }
 }
 
 extension RandomAccessCollection where Index == Int {
-  /// Finds by bisection where a condition begins to hold, which then holds up to the end.
+  /// Returns the first index at which the predicate is true, by binary search. It must be true for
+  /// all later elements.
   func partitionPoint(where predicate: (Element) -> Bool) -> Int {
     var (low, high) = (startIndex, endIndex)
     while low < high {

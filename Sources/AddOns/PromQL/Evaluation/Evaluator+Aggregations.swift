@@ -1,4 +1,4 @@
-/// Evaluates `sum`, `topk` and their like, one group at a time.
+/// Evaluates aggregations such as `sum` and `topk`, one group at a time.
 extension Evaluator {
   func aggregate(_ aggregation: Aggregation, at steps: EvaluationSteps) throws -> [TimeSeries] {
     let (kind, arguments) = (aggregation.kind, aggregation.arguments)
@@ -43,7 +43,7 @@ extension Evaluator {
     return max(0, count)
   }
 
-  /// Keeps at each step the first samples in the order of their values.
+  /// Selects the highest or lowest samples at each step.
   private func extremes(
     of members: [TimeSeries], counts: [Int], isDescending: Bool, at steps: EvaluationSteps
   )
@@ -63,11 +63,12 @@ extension Evaluator {
     return selected.filter { !$0.samples.isEmpty }.sortedByValue(isDescending: isDescending)
   }
 
-  /// Makes a series for each value of each member. Its labels are `key` and the value as a text.
+  /// Creates a series for each value of each member. Its labels are `key` and the value as a
+  /// string.
   private func split(_ members: [TimeSeries], key: Labels, byValueInto name: String) throws
     -> [TimeSeries]
   {
-    // A series' labels and arrays take about the memory of so many samples.
+    // A series' labels and arrays use about as much memory as this many samples.
     let samplesPerSeries = 32
     return try members.flatMap { series in
       let parts = Dictionary(grouping: series.samples) { $0.value.bitPattern }
@@ -82,7 +83,7 @@ extension Evaluator {
 }
 
 extension [TimeSeries] {
-  /// The order shows only in an instant query, so the first sample decides.
+  /// Sorts by the first sample's value, because the order matters only in an instant query.
   func sortedByValue(isDescending: Bool) -> [TimeSeries] {
     sorted { $0.samples[0].value.ranks(before: $1.samples[0].value, isDescending) }
   }

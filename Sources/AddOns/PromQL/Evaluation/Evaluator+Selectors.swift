@@ -56,7 +56,8 @@ extension Evaluator {
       steps: steps, length: milliseconds, anchor: anchor, offset: timing.offsetMilliseconds)
   }
 
-  /// The result is sorted, so that the source's order shows neither in sums nor in ties.
+  /// Transforms each series. The result is sorted, so that the source's order affects neither sums
+  /// nor ties.
   private func mapSeries(
     of origin: RangeVector.Origin, in times: ClosedRange<Int64>,
     _ transform: ([Sample]) throws -> [Sample]

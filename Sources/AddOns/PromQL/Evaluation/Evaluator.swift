@@ -1,4 +1,4 @@
-/// Evaluates one query, and counts what that takes.
+/// Evaluates one query, and enforces its memory and work limits.
 ///
 /// Each node of the tree is evaluated once, for all steps. So labels are compared once for each
 /// series, and stored samples are read once for each selector. A scalar is one series without
@@ -11,7 +11,7 @@ final class Evaluator {
   private var heldSamples = 0
   private var work = 0
 
-  /// These are rough costs in the units of `QueryLimits.workMax`.
+  /// Approximate costs, in the units of `QueryLimits.workMax`.
   enum Cost {
     static let storedSample = 4
     static let resultSample = 16

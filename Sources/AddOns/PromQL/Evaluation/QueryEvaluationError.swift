@@ -1,11 +1,12 @@
 import Base
 
-/// Says why a well-formed query has no value, in Prometheus' words where it has the same error.
+/// The reason why a valid query cannot be evaluated. The messages match those of Prometheus where
+/// it has the same error.
 public enum QueryEvaluationError: Error, Equatable, Sendable, CustomStringConvertible {
   case tooManySamples(limit: Int)
   case tooMuchWork
   case sameLabels
-  /// Two series of the side that must have one series for each match have the same key.
+  /// Two series have the same key on the side that must have one series for each match.
   case manyToMany(key: Labels, isOnLeft: Bool, Labels, Labels)
   case implicitManyToOne
   case ambiguousGrouping

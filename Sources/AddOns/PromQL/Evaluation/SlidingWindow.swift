@@ -1,12 +1,14 @@
-/// The span of time that a selector looks at, as it moves from step to step. All are milliseconds.
+/// The time range that a selector covers, as it moves from step to step. All times are in
+/// milliseconds.
 struct SlidingWindow {
   let steps: EvaluationSteps
   let length: Int64
-  /// With `@` the window does not move, but ends at this time less the offset.
+  /// The time of the `@` modifier. With it, the window is fixed, and ends at this time minus the
+  /// offset.
   let anchor: Int64?
   let offset: Int64
 
-  /// The windows of all steps lie within these times.
+  /// The time range that contains the windows of all steps.
   var times: ClosedRange<Int64> {
     bounds(at: steps[0]).lowerBound...bounds(at: steps[steps.count - 1]).upperBound
   }
@@ -17,8 +19,8 @@ struct SlidingWindow {
     return (end - length)...end
   }
 
-  /// Asks for a value at each step whose window has samples, and gives it their indices. Both ends
-  /// only move forward, and gaps are jumped over, so the cost is that of samples and values.
+  /// Calls `value` with the sample indexes of each step whose window has samples. Both ends only
+  /// move forward and gaps are skipped, so the cost is linear in samples and values.
   func slide(over samples: [Sample], value: (_ step: Int, Range<Int>) throws -> Double?) rethrows
     -> [Sample]
   {

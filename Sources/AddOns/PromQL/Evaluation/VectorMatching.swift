@@ -1,7 +1,7 @@
-/// Pairs the series of two instant vectors, as `on`, `ignoring` and `group_left` say.
+/// Pairs the series of two instant vectors, according to `on`, `ignoring` and `group_left`.
 ///
-/// A match has to be unique at each step, but not over the whole range: a pod's series may be
-/// followed by that of its successor.
+/// A match must be unique at each step, but not over the entire range: a pod's series may be
+/// followed by that of its replacement.
 struct VectorMatching {
   let operation: BinaryOperation
   let steps: EvaluationSteps
@@ -35,7 +35,7 @@ struct VectorMatching {
     var results = [[TimeSeries]](repeating: [], count: many.count)
     for (key, partners) in one.grouped(by: modifiers.matching.key) {
       let columns = try evaluator.columns(of: partners, at: steps)
-      // Prometheus overlooks duplicates at the steps where the other side is empty.
+      // Prometheus ignores duplicates at the steps where the other side is empty.
       if let step = columns.occupied.first(where: { columns[$0].count > 1 && sizes[$0] > 0 }) {
         let duplicates = columns[step].indices.map { partners[columns.owners[$0]].labels }
         throw QueryEvaluationError.manyToMany(
@@ -53,7 +53,8 @@ struct VectorMatching {
     Dictionary(grouping: vector.indices) { modifiers.matching.key(of: vector[$0].labels) }
   }
 
-  /// Begins a new series whenever the partner changes, since labels may be copied from it.
+  /// Pairs one series with its partners. It starts a new series whenever the partner changes,
+  /// because labels may be copied from the partner.
   private func pair(_ series: TimeSeries, with partners: [TimeSeries], _ columns: Columns) throws
     -> [TimeSeries]
   {

@@ -2,7 +2,7 @@
 struct Layout {
   private(set) var lines: [String]
 
-  /// An expression that is longer than this is broken. Its indentation does not count.
+  /// The maximum length of an expression on one line, excluding indentation.
   private static let lineBytesMax = 100
 
   init(_ text: String) {

@@ -1,6 +1,6 @@
 import Base
 
-/// Writes a tree as a query that means the same.
+/// Formats an expression tree as an equivalent query.
 extension QueryExpression {
   var layout: Layout {
     switch self {
@@ -17,7 +17,7 @@ extension QueryExpression {
     }
   }
 
-  /// Adds parentheses unless the expression's own operator binds at least so tightly.
+  /// Adds parentheses unless the expression's operator has at least this precedence.
   fileprivate func layout(binding least: Int) -> Layout {
     let precedence: Int =
       switch self {
@@ -32,7 +32,7 @@ extension QueryExpression {
 extension BinaryOperation {
   fileprivate var layout: Layout {
     let own = kind.precedence
-    // Only the power groups to the right.
+    // Only the power operator is right-associative.
     let isPower = own == Kind.powerPrecedence
     return Layout(
       left.layout(binding: isPower ? own + 1 : own),
@@ -110,7 +110,7 @@ extension [LabelMatcher] {
     return conditions.isEmpty ? name : "\(name){\(conditions.sorted().joined(separator: ","))}"
   }
 
-  /// This is the metric's name if it can stand before the braces.
+  /// The metric name, if it can be written before the braces.
   private var bareName: String? {
     let ofName = filter { $0.name == Labels.metricName }
     guard ofName.count == 1, ofName[0].relation == .equals else { return nil }

@@ -1,8 +1,9 @@
-/// The cumulative buckets of one histogram at one step, by rising upper bound.
+/// The cumulative buckets of one histogram at one step, in ascending order of upper bound.
 struct CumulativeHistogram {
   private var buckets: [(bound: Double, count: Double)] = []
 
-  /// Buckets must come in order. Those with one bound, such as `1` and `1.0`, are added up.
+  /// Adds a bucket. Buckets must be added in order. Those with equal bounds, such as `1` and `1.0`,
+  /// are summed.
   mutating func add(bound: Double, count: Double) {
     if buckets.last?.bound == bound {
       buckets[buckets.count - 1].count += count
@@ -26,7 +27,8 @@ struct CumulativeHistogram {
     return start + (buckets[index].bound - start) * ((rank - below) / (counts[index] - below))
   }
 
-  /// Buckets that were not read at one moment may fall, which would mislead the search.
+  /// The counts, forced to be monotonic. Buckets that were not read atomically may decrease, which
+  /// would break the binary search.
   private var monotonicCounts: [Double] {
     var highest = buckets[0].count
     return buckets.map { bucket in

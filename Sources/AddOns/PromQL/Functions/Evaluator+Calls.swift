@@ -27,7 +27,7 @@ extension Evaluator {
   ) throws
     -> [TimeSeries]
   {
-    // A function of dates that is given no vector tells of the present.
+    // A date function without a vector argument uses the evaluation time.
     let vector =
       try arguments.first { $0.type == .vector }.map { try series(of: $0, at: steps) }
       ?? Self.scalar(at: steps) { $0.inSeconds }
@@ -66,7 +66,8 @@ extension Evaluator {
     }
   }
 
-  /// Only a selector's samples have times of their own. Computed ones have that of their step.
+  /// Only a selector's samples have their own timestamps. Computed samples have the time of their
+  /// step.
   private func timestamps(of vector: QueryExpression, at steps: EvaluationSteps) throws
     -> [TimeSeries]
   {
@@ -89,7 +90,7 @@ extension Evaluator {
 }
 
 extension QueryExpression {
-  /// A selector asks for these labels by `=`, and has no later matcher for them.
+  /// The labels that a selector requires with `=`, and for which it has no later matcher.
   fileprivate var requiredLabels: Labels {
     var matchers: [LabelMatcher] = []
     if case .selector(let own, _) = self { matchers = own }

@@ -1,7 +1,7 @@
 import Regex
 
-/// Evaluates `label_replace` and `label_join`. Nested calls can double a label again and again, so
-/// its bytes are charged before they are made.
+/// Evaluates `label_replace` and `label_join`. Nested calls can double a label repeatedly, so its
+/// bytes are charged before they are allocated.
 extension Evaluator {
   func replaceLabel(_ arguments: [QueryExpression], at steps: EvaluationSteps) throws
     -> [TimeSeries]
@@ -31,7 +31,8 @@ extension Evaluator {
     }
   }
 
-  /// The first two arguments are the vector and the label's name. Nil leaves a series as it is.
+  /// Sets a label on each series. The first two arguments are the vector and the label name. A nil
+  /// value leaves a series unchanged.
   private func setLabel(
     _ arguments: [QueryExpression], in function: String, at steps: EvaluationSteps,
     to value: (Labels) throws -> String?

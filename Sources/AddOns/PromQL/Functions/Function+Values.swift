@@ -1,6 +1,6 @@
 import Base
 
-/// These functions look at one sample at a time.
+/// The functions that operate on one sample at a time.
 extension Function {
   static let ofNumbers: [String: Function] = [
     "abs": number { $0.magnitude },
@@ -24,7 +24,7 @@ extension Function {
     "clamp_max": Function([.vector, .scalar], .ofValue { lesser($0, $1[0]) }),
   ]
 
-  /// These take values as seconds since 1970, and answer in UTC.
+  /// The date functions. They interpret values as seconds since 1970, and use UTC.
   static let ofDates: [String: Function] = [
     "year": date { Int(CivilTime($0).year) },
     "month": date { CivilTime($0).month },
@@ -67,7 +67,7 @@ extension Function {
     -greater(-first, -second)
   }
 
-  /// A value that is no time gives NaN.
+  /// Returns a date function. A value that is not a valid time gives NaN.
   private static func date(_ part: @escaping @Sendable (WallTime) -> Int) -> Function {
     let body = Body.ofValue { seconds, _ in
       guard let time = Milliseconds.ofSeconds(seconds.rounded(.towardZero)) else { return .nan }

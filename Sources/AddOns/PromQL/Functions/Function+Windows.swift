@@ -1,4 +1,4 @@
-/// These functions take a range vector.
+/// The functions of a range vector.
 extension Function {
   static let ofWindows: [String: Function] = [
     "rate": window(.constant) { $0.extrapolatedChange(isCounter: true, per: $0.seconds) },

@@ -28,7 +28,7 @@ struct Function: Sendable {
     case labelReplace, labelJoin, histogramQuantile
   }
 
-  /// Says how the work for one window grows with its samples.
+  /// How the work for one window grows with its number of samples.
   enum Complexity {
     case constant, linear, sorting
 

@@ -2,8 +2,8 @@
 struct Window {
   private let samples: [Sample]
   private let allValues: [Double]
-  /// At these indices the value is below the one before. With them a rate need not look at each
-  /// sample of each window.
+  /// The indexes at which the value decreases. They let a rate avoid scanning every sample of every
+  /// window.
   private let resets: [Int]
   var indices = 0..<0
   /// The range's first and last millisecond.
@@ -42,10 +42,10 @@ struct Window {
     return increase / (last.time - before.time).inSeconds
   }
 
-  /// Estimates the change over the whole range from that between the first and the last sample.
+  /// Extrapolates the change between the first and the last sample to the entire range.
   ///
-  /// A series whose samples stop well before an end of the range is taken to have ended half an
-  /// interval later. A counter begins again at zero when it falls, and was never below zero.
+  /// If the samples stop well before a boundary of the range, the series is assumed to extend by
+  /// half an interval. A counter that decreases has been reset to zero, and is never negative.
   func extrapolatedChange(isCounter: Bool, per divisor: Double = 1) -> Double? {
     guard indices.count > 1 else { return nil }
     var change = last.value - first.value

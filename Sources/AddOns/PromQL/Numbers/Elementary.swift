@@ -1,7 +1,8 @@
 /// The elementary functions, for a target that may not import the C library.
 ///
-/// Swift's own library has the first six as the compiler's intrinsics. The others follow from them
-/// by identities that lose no digits near zero. Special cases are those of IEEE 754 section 9.2.1.
+/// The Swift standard library has the first six as compiler intrinsics. The others are derived from
+/// them by identities that lose no precision near zero. Special cases follow IEEE 754 section
+/// 9.2.1.
 enum Elementary {
   static func exp(_ x: Double) -> Double { _exp(x) }
   static func log(_ x: Double) -> Double { _log(x) }
@@ -10,7 +11,7 @@ enum Elementary {
   static func sin(_ x: Double) -> Double { _sin(x) }
   static func cos(_ x: Double) -> Double { _cos(x) }
 
-  /// Whole powers are made by squaring, so that `1024 ^ 3` is exact.
+  /// Integer powers are computed by squaring, so that `1024 ^ 3` is exact.
   static func pow(_ base: Double, _ exponent: Double) -> Double {
     if exponent == 0 || base == 1 || (base == -1 && exponent.isInfinite) { return 1 }
     guard let integerPart = UInt64(exactly: exponent.magnitude.rounded(.down)) else {
@@ -34,7 +35,7 @@ enum Elementary {
   static func asin(_ x: Double) -> Double { atan2(x, cathetus(x)) }
   static func acos(_ x: Double) -> Double { atan2(cathetus(x), x) }
 
-  /// Solves tan(angle) = x by Newton's method, which triples the right digits in each round.
+  /// Solves tan(angle) = x by Newton's method, which triples the correct digits in each iteration.
   static func atan(_ x: Double) -> Double {
     if x.magnitude > 1 { return Double(signOf: x, magnitudeOf: .pi / 2) - atan(1 / x) }
     var angle = x

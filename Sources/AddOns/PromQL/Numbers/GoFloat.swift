@@ -2,7 +2,7 @@
 ///
 /// Without a precision the digits are the fewest that read back as the same number.
 public enum GoFloat {
-  /// Writes `%f`. The precision counts the digits behind the point.
+  /// Formats as `%f`. The precision is the number of digits after the decimal point.
   public static func fixed(_ number: Double, precision: Int? = nil) -> String {
     write(number, isExact: precision != nil) { decimal in
       if let precision { decimal.round(toDigits: decimal.point + precision) }
@@ -10,7 +10,7 @@ public enum GoFloat {
     }
   }
 
-  /// Writes `%e`. The precision counts the digits behind the point.
+  /// Formats as `%e`. The precision is the number of digits after the decimal point.
   public static func scientific(_ number: Double, precision: Int? = nil) -> String {
     write(number, isExact: precision != nil) { decimal in
       if let precision { decimal.round(toDigits: precision + 1) }
@@ -18,7 +18,8 @@ public enum GoFloat {
     }
   }
 
-  /// Writes `%g`: with an exponent only if that is large. The precision counts all digits.
+  /// Formats as `%g`: with an exponent only if it is large. The precision is the number of
+  /// significant digits.
   public static func general(_ number: Double, precision: Int? = nil) -> String {
     write(number, isExact: precision != nil) { decimal in
       let digits = max(1, precision ?? 6)
@@ -42,7 +43,7 @@ public enum GoFloat {
 private struct DecimalDigits {
   /// Each is 0 to 9, and neither the first nor the last is 0.
   private var digits: [UInt8]
-  /// So many digits stand before the point. It is negative if zeros follow the point.
+  /// The number of digits before the decimal point. It is negative if zeros follow the point.
   private(set) var point: Int
 
   init(shortest number: Double) {
@@ -53,7 +54,7 @@ private struct DecimalDigits {
     trim()
   }
 
-  /// A number is a whole one times a power of two, and to halve is to multiply by five tenths.
+  /// A double is an integer times a power of two, and halving is multiplying by five tenths.
   init(exactly number: Double) {
     let width = number.significandWidth
     let integerPart = UInt64(number.significand * Double(1 << width))
@@ -64,7 +65,7 @@ private struct DecimalDigits {
     trim()
   }
 
-  /// A tie goes to the even neighbour.
+  /// Rounds half to even.
   mutating func round(toDigits count: Int) {
     guard count < digits.count else { return }
     let isTie = self[count] == 5 && digits.count == count + 1

@@ -1,4 +1,4 @@
-/// A sum that carries its rounding errors along (Neumaier's variant of Kahan's summation).
+/// A sum that compensates for rounding errors (Neumaier's variant of Kahan summation).
 struct CompensatedSum {
   private var sum = 0.0
   private var error = 0.0
@@ -12,7 +12,7 @@ struct CompensatedSum {
   }
 }
 
-/// Aggregations across series and over time share these. There must be at least one value.
+/// The statistics for aggregations across series and over time. There must be at least one value.
 extension ArraySlice<Double> {
   var sum: Double { reduce(into: CompensatedSum()) { $0.add($1) }.value }
 
@@ -26,7 +26,7 @@ extension ArraySlice<Double> {
   var least: Double { reduce(.nan) { $1 < $0 || $0.isNaN ? $1 : $0 } }
   var greatest: Double { reduce(.nan) { $1 > $0 || $0.isNaN ? $1 : $0 } }
 
-  /// The variance of the whole population, by Welford's method.
+  /// The population variance, by Welford's method.
   var variance: Double {
     var (seen, mean, squares) = (0.0, CompensatedSum(), CompensatedSum())
     for value in self {

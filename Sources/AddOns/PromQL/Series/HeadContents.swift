@@ -2,7 +2,7 @@
 public struct HeadContents: Sendable {
   public let series: [Labels]
   public let chunkCount: Int
-  /// The times count milliseconds since 1970. They are nil while there is no sample.
+  /// The time range in milliseconds since 1970, or nil if there are no samples.
   public let times: ClosedRange<Int64>?
 
   public init(series: [Labels], chunkCount: Int, times: ClosedRange<Int64>?) {

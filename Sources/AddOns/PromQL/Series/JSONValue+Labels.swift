@@ -1,7 +1,7 @@
 public import JSON
 
 extension JSONValue {
-  /// Makes an object with one member for each label.
+  /// Creates an object with one member for each label.
   public init(labels: Labels) {
     let members = labels.pairs.map { JSONObject.Member(name: $0.name, value: .string($0.value)) }
     self = .object(JSONObject(distinct: members))

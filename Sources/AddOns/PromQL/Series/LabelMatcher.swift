@@ -16,7 +16,7 @@ public struct LabelMatcher: Sendable {
     case matchesNot = "!~"
   }
 
-  /// Fails if the relation takes a regular expression and `value` is none.
+  /// Throws if the relation needs a regular expression and `value` is not a valid one.
   public init(_ name: String, _ relation: Relation, _ value: String) throws(PatternError) {
     self.name = name
     self.relation = relation
@@ -24,10 +24,10 @@ public struct LabelMatcher: Sendable {
     pattern = relation == .matches || relation == .matchesNot ? try Pattern("^(?:\(value))$") : nil
   }
 
-  /// Counts the instructions of the regular expression, which is a measure of its cost.
+  /// The number of instructions in the regular expression, which measures its cost.
   public var patternSize: Int { pattern?.size ?? 0 }
 
-  /// Tells whether the label may have this value. A missing label has the empty one.
+  /// Returns whether the label value matches. A missing label has the empty value.
   public func accepts(_ text: String) -> Bool {
     let isMatch = pattern?.matches(in: Bytes(text)) ?? (text == value)
     return isMatch == (relation == .equals || relation == .matches)

@@ -2,10 +2,10 @@
 ///
 /// As in Prometheus, a label whose value is empty is the same as none.
 public struct Labels: Hashable, Comparable, Sendable {
-  /// These are sorted by name. No name comes twice, and no value is empty.
+  /// The labels, sorted by name. Names are unique, and no value is empty.
   public private(set) var pairs: [Pair] = []
 
-  /// The metric's name is the value of this label.
+  /// The label that contains the metric name.
   public static let metricName = "__name__"
 
   /// One label.
@@ -14,12 +14,13 @@ public struct Labels: Hashable, Comparable, Sendable {
     public var value: String
   }
 
-  /// If two pairs have the same name, the later one counts.
+  /// If two pairs have the same name, the later one wins.
   public init(_ pairs: some Sequence<(String, String)>) {
     for (name, value) in pairs { self[name] = value }
   }
 
-  /// Gives the empty text for a missing label. Setting the empty text removes the label.
+  /// The value of a label, or an empty string if it is missing. Setting an empty string removes the
+  /// label.
   public subscript(name: String) -> String {
     get { pairs.first { $0.name == name }?.value ?? "" }
     set {
@@ -29,7 +30,7 @@ public struct Labels: Hashable, Comparable, Sendable {
     }
   }
 
-  /// All names and values together have this many bytes.
+  /// The total length of all names and values in bytes.
   public var byteCount: Int { pairs.reduce(0) { $0 + $1.name.utf8.count + $1.value.utf8.count } }
 
   /// Orders series as Prometheus lists them.

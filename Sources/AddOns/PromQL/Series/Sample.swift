@@ -1,10 +1,10 @@
 /// One value of a series.
 public struct Sample: Sendable {
-  /// The time counts milliseconds since 1970.
+  /// The time in milliseconds since 1970.
   public var time: Int64
   public var value: Double
 
-  /// This value says that the series has ended. It is the NaN that Prometheus uses for that.
+  /// The value that marks a series as stale. It is the same NaN that Prometheus uses.
   public static let staleMarker = Double(bitPattern: 0x7ff0_0000_0000_0002)
 
   public init(time: Int64, value: Double) {
@@ -12,6 +12,6 @@ public struct Sample: Sendable {
     self.value = value
   }
 
-  /// Tells whether the series ends here.
+  /// Whether the sample is a stale marker.
   public var isStale: Bool { value.bitPattern == Self.staleMarker.bitPattern }
 }

@@ -1,4 +1,4 @@
-/// Queries read their samples from this. Times count milliseconds since 1970.
+/// The source from which queries read samples. Times are in milliseconds since 1970.
 public protocol SeriesSource {
   /// Calls `visit` once for each series that all matchers accept and that has samples in `times`.
   ///
@@ -8,6 +8,7 @@ public protocol SeriesSource {
     matching matchers: [LabelMatcher], in times: ClosedRange<Int64>,
     _ visit: (Labels, [Sample]) throws -> Void) throws
 
-  /// Lists such series without reading their samples. Series near `times` may be among them.
+  /// Lists the matching series without reading their samples. It may include series with samples
+  /// only near `times`.
   func labels(matching matchers: [LabelMatcher], in times: ClosedRange<Int64>) throws -> [Labels]
 }

@@ -1,4 +1,5 @@
-/// An operator between two operands, with the modifiers that say how their series are paired.
+/// An operator between two operands, with the modifiers that determine how their series are
+/// matched.
 struct BinaryOperation: Sendable {
   let kind: Kind
   let modifiers: Modifiers
@@ -10,7 +11,7 @@ struct BinaryOperation: Sendable {
     var returnsBool = false
     var matching = Grouping.allBut([])
     var cardinality = Cardinality.oneToOne
-    /// `group_left` and `group_right` copy these labels from the side that has one series.
+    /// The labels that `group_left` and `group_right` copy from the side that has one series.
     var copiedLabels: [String] = []
   }
 
@@ -89,7 +90,7 @@ struct BinaryOperation: Sendable {
     }
   }
 
-  /// Tells whether the result has the metric's name. Prometheus 2.42 leaves it to `atan2`, too.
+  /// Whether the result keeps the metric name. Prometheus 2.42 also keeps it for `atan2`.
   var keepsName: Bool {
     if case .arithmetic(let arithmetic) = kind {
       arithmetic == .atan2
@@ -98,7 +99,7 @@ struct BinaryOperation: Sendable {
     }
   }
 
-  /// Combines two values. A comparison that filters gives `value` if it holds, and otherwise nil.
+  /// Combines two values. A filtering comparison returns `value` if it is true, and otherwise nil.
   func apply(_ left: Double, _ right: Double, keeping value: Double) -> Double? {
     switch kind {
     case .arithmetic(let arithmetic): arithmetic.apply(left, right)

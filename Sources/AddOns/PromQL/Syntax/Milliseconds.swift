@@ -1,13 +1,14 @@
 /// Reads Prometheus' durations and times as milliseconds.
 public enum Milliseconds {
-  /// A duration of Go holds 292 years.
+  /// The maximum of a Go duration: 292 years.
   private static let durationMax = Int64.max / 1_000_000
   private static let units: [(name: Substring, milliseconds: Int64)] = [
     ("y", 31_536_000_000), ("w", 604_800_000), ("d", 86_400_000), ("h", 3_600_000), ("m", 60_000),
     ("s", 1000), ("ms", 1),
   ]
 
-  /// Reads `0`, or whole numbers with falling units, such as `1h30m`. Returns nil for other texts.
+  /// Parses `0`, or integers with units in descending order, such as `1h30m`. Returns nil for other
+  /// strings.
   public static func ofDuration(_ text: String) -> Int64? {
     if text == "0" { return 0 }
     var (rest, smallerUnits, total) = (text[...], units[...], Int64(0))
@@ -24,7 +25,7 @@ public enum Milliseconds {
     return total
   }
 
-  /// Writes a duration that is not negative. Years and weeks are used only if they leave no rest.
+  /// Formats a non-negative duration. Years and weeks are used only if they leave no remainder.
   public static func text(ofDuration milliseconds: Int64) -> String {
     var (text, rest) = ("", milliseconds)
     for unit in units where rest >= unit.milliseconds {
@@ -42,6 +43,6 @@ public enum Milliseconds {
 }
 
 extension Int64 {
-  /// Takes the number as milliseconds.
+  /// The value, interpreted as milliseconds, converted to seconds.
   var inSeconds: Double { Double(self) / 1000 }
 }

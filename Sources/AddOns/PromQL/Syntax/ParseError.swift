@@ -1,6 +1,6 @@
-/// Says where and why a text is no query, in Prometheus' words.
+/// A syntax or type error in a query, with its position. The messages match those of Prometheus.
 public struct ParseError: Error, Hashable, Sendable, CustomStringConvertible {
-  /// Lines and columns begin at 1, and columns count bytes.
+  /// The line and column, both starting at 1. Columns count bytes.
   public let line: Int
   public let column: Int
   public let message: String

@@ -1,4 +1,4 @@
-/// A query as a tree. The parser builds only trees whose types fit.
+/// The syntax tree of a query. The parser builds only well-typed trees.
 indirect enum QueryExpression: Sendable {
   case number(Double)
   case text(String)
@@ -22,20 +22,20 @@ indirect enum QueryExpression: Sendable {
     }
   }
 
-  /// Only an expression of the type `string` has this.
+  /// The string value. The expression must have the type `string`.
   var string: String {
     guard case .text(let text) = self else { preconditionFailure("types were checked") }
     return text
   }
 
-  /// Only an expression of the type `matrix` has this.
+  /// The range vector. The expression must have the type `matrix`.
   var range: RangeVector {
     guard case .window(let range) = self else { preconditionFailure("types were checked") }
     return range
   }
 }
 
-/// The modifiers `@` and `offset`, which move the time at which samples are looked for.
+/// The modifiers `@` and `offset`, which shift the time at which samples are selected.
 struct Timing: Sendable {
   var anchor: Anchor?
   var offsetMilliseconds: Int64 = 0
@@ -58,12 +58,13 @@ struct RangeVector: Sendable {
   }
 }
 
-/// Names the labels that make a group: `by` and `on`, or `without` and `ignoring`.
+/// The labels that define a group: `by` and `on`, or `without` and `ignoring`.
 enum Grouping: Sendable {
   case only(Set<String>)
   case allBut(Set<String>)
 
-  /// Series with equal keys belong together. The metric's name counts only if it is asked for.
+  /// Returns the group key of a series. The metric name is included only if it is listed
+  /// explicitly.
   func key(of labels: Labels) -> Labels {
     switch self {
     case .only: filter(labels)
@@ -89,7 +90,7 @@ enum Grouping: Sendable {
 struct Aggregation: Sendable {
   let kind: Kind
   let grouping: Grouping
-  /// The parameter comes first, if the kind has one. The vector is the last.
+  /// The parameter, if the kind has one, and then the vector.
   let arguments: [QueryExpression]
 
   enum Kind: String {

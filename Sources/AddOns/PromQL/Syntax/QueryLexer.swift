@@ -1,12 +1,12 @@
 import Base
 
-/// Cuts a query into tokens, one at a time.
+/// Splits a query into tokens, one at a time.
 struct QueryLexer {
   let text: [UInt8]
   private var offset = 0
   private var openParentheses = 0
   private var isInBraces = false
-  /// Between brackets a colon parts two durations. Elsewhere it belongs to a metric's name.
+  /// Within brackets, a colon separates two durations. Elsewhere it is part of a metric name.
   private var isInBrackets = false
 
   private static let signsInBraces = ["=~", "!~", "!=", "=", ",", "}"]

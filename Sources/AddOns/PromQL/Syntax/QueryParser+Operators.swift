@@ -6,7 +6,7 @@ extension QueryParser {
   {
     let offset = advance().offset
     let modifiers = try modifiers()
-    // Only the power groups to the right.
+    // Only the power operator is right-associative.
     let right = try expression(
       precedence: min(kind.precedence + 1, BinaryOperation.Kind.powerPrecedence))
     let operation = BinaryOperation(
@@ -32,7 +32,7 @@ extension QueryParser {
     return modifiers
   }
 
-  /// Reads one of two keywords and the list behind it, if such a keyword is next.
+  /// Reads one of two keywords and the list after it, if such a keyword is next.
   mutating func grouping(only: String, allBut: String) throws(ParseError) -> Grouping? {
     if consume(only) { return .only(Set(try labelNames())) }
     return consume(allBut) ? .allBut(Set(try labelNames())) : nil

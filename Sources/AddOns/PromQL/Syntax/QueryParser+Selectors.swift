@@ -1,7 +1,7 @@
 import Base
 import Regex
 
-/// Reads a metric's name and the matchers in braces behind it.
+/// Reads a metric name and the matchers in braces after it.
 extension QueryParser {
   private static let context = "label matching"
 
@@ -30,7 +30,7 @@ extension QueryParser {
     return matchers
   }
 
-  /// Takes a label's name, with or without quotes, if one is next.
+  /// Reads a label name, with or without quotes, if one is next.
   mutating func labelName() -> String? {
     guard case .string(let name) = token.kind else {
       return Labels.isPlain(name: token.text) ? advance().text : nil

@@ -2,7 +2,7 @@ import Base
 
 /// Reads what may follow an operand: a range, a subquery, `offset` and `@`.
 extension QueryParser {
-  /// A subquery without a step has Prometheus' default interval of rules.
+  /// The step of a subquery that specifies none, which is the default rule interval of Prometheus.
   private static let subqueryStepMilliseconds: Int64 = 60_000
 
   mutating func modified(_ operand: Node) throws(ParseError) -> Node {

@@ -1,16 +1,16 @@
 import Base
 
-/// Reads a query by recursive descent, and checks each node's types as it is made.
+/// Parses a query by recursive descent, and type-checks each node as it is created.
 ///
-/// Beside the syntax of Prometheus 2.42 it takes what version 3 added: names in quotes, and numbers
-/// and durations in each other's place.
+/// In addition to the syntax of Prometheus 2.42, it accepts what version 3 added: quoted names, and
+/// numbers and durations used interchangeably.
 struct QueryParser {
   private var lexer: QueryLexer
   private(set) var token: QueryToken
   private var nesting = 0
   var patternSize = 0
 
-  /// An expression, with the facts about its text that the checks need.
+  /// An expression, with the source information that the checks need.
   struct Node {
     var expression: QueryExpression
     var offset: Int
@@ -40,7 +40,7 @@ struct QueryParser {
     return matchers
   }
 
-  /// Reads operands and the operators between them that bind at least so tightly.
+  /// Reads operands and the operators between them that have at least this precedence.
   mutating func expression(precedence least: Int = 0) throws(ParseError) -> Node {
     nesting += 1
     defer { nesting -= 1 }
@@ -91,7 +91,8 @@ struct QueryParser {
     }
   }
 
-  /// Makes a node and bounds the tree's depth, which a chain of operators raises without nesting.
+  /// Creates a node and limits the tree's depth, which a chain of operators increases without
+  /// nesting.
   func node(_ expression: QueryExpression, at offset: Int, over children: [Node]) throws(ParseError)
     -> Node
   {
@@ -108,14 +109,14 @@ struct QueryParser {
 
   // MARK: - Tokens
 
-  /// Returns the present token and reads the next.
+  /// Returns the current token and reads the next.
   @discardableResult
   mutating func advance() -> QueryToken {
     defer { token = lexer.next() }
     return token
   }
 
-  /// Takes a sign or a keyword, if it is next.
+  /// Consumes a punctuation token or a keyword if it is next, and returns whether it was.
   mutating func consume(_ spelling: String) -> Bool {
     guard token.spelling == spelling else { return false }
     advance()

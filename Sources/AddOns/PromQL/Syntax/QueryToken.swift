@@ -1,17 +1,17 @@
 import Base
 
-/// One word, number, string or sign of a query.
+/// One word, number, string or punctuation token of a query.
 struct QueryToken: CustomStringConvertible {
   let kind: Kind
   let text: String
-  /// The offset counts bytes from the query's start.
+  /// The byte offset from the start of the query.
   let offset: Int
 
   enum Kind: Equatable {
     case word, sign, duration, end
     case number(Double)
     case string(String)
-    /// The lexer stopped here for this reason, which is told when the parser gets so far.
+    /// A lexer error, which is reported when the parser reaches this token.
     case invalid(String)
   }
 
@@ -19,7 +19,7 @@ struct QueryToken: CustomStringConvertible {
     "bool", "by", "group_left", "group_right", "ignoring", "offset", "on", "without",
   ]
 
-  /// Keywords are the same in any case, so the parser compares this.
+  /// The text for comparisons. Words are lowercased, because keywords are case-insensitive.
   var spelling: String { kind == .word ? text.lowercased() : text }
 
   /// Names the token as Prometheus' messages do.

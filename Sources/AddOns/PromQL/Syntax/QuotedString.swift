@@ -1,6 +1,6 @@
 /// Reads Go's string literals, which queries and the templates of alerts share.
 public enum QuotedString {
-  /// Says why a text is no string literal.
+  /// The reason why a string literal is invalid.
   public enum Failure: Error, CustomStringConvertible {
     case unterminated(isRaw: Bool)
     case unknownEscape(UInt8)
@@ -21,7 +21,7 @@ public enum QuotedString {
     "a": 7, "b": 8, "t": 9, "n": 10, "v": 11, "f": 12, "r": 13, "\\": 0x5C,
   ]
 
-  /// Takes a literal from `rest`, whose first byte is the opening quote, and returns its value.
+  /// Consumes a literal from `rest`, whose first byte is the opening quote, and returns its value.
   public static func read(from rest: inout ArraySlice<UInt8>) throws(Failure) -> String {
     let quote = rest.removeFirst()
     let isRaw = quote == UInt8(ascii: "`")

@@ -1,6 +1,6 @@
 import Base
 
-/// One directive of Go's `fmt.Sprintf`, such as `%-8.2f`. As in Go, mistakes show in the text.
+/// One directive of Go's `fmt.Sprintf`, such as `%-8.2f`. As in Go, errors appear in the output.
 struct GoFormat {
   private let flags: Substring
   private let width: Int
@@ -20,7 +20,7 @@ struct GoFormat {
     return result + "%!(EXTRA \(unused.map { "\($0.typeName)=\($0)" }.joined(separator: ", ")))"
   }
 
-  /// Joins values as `fmt.Sprint` does, with a space between two of which neither is a text.
+  /// Joins values as `fmt.Sprint` does, with a space between two values if neither is a string.
   static func joined(_ values: [TemplateValue]) -> String {
     zip([.text("")] + values, values).map { before, value in
       before.isText || value.isText ? "\(value)" : " \(value)"
@@ -28,7 +28,7 @@ struct GoFormat {
   }
 
   private init?(consuming rest: inout Substring) {
-    /// Three digits are enough, and keep the text short.
+    /// Consumes at most three characters, which is enough for digits and limits the output size.
     func consume(anyOf characters: String) -> Substring {
       let consumed = rest.prefix(3).prefix(while: characters.contains)
       rest.removeFirst(consumed.count)

@@ -5,7 +5,7 @@ enum GoTimeLayout {
   private static let months = """
     January February March April May June July August September October November December
     """.split(byte: " ")
-  /// The days from 1 January 1970 on.
+  /// The weekdays, starting with that of 1 January 1970.
   private static let days = "Thursday Friday Saturday Sunday Monday Tuesday Wednesday"
     .split(byte: " ")
 

@@ -1,6 +1,6 @@
 import Base
 
-/// Writes numbers for people, as the functions `humanize...` of Prometheus' templates do.
+/// Formats numbers as the `humanize...` functions of Prometheus templates do.
 enum Humanize {
   static func decimal(_ number: Double) -> String {
     guard number.magnitude < 1, number != 0 else { return scaled(number, by: 1000, mark: "") }

@@ -1,6 +1,7 @@
 public import JSON
 
-/// A text in the language of Go's `text/template`, as in alerting rules and Docker's `--format`.
+/// A template in the language of Go's `text/template`, as in alerting rules and Docker's
+/// `--format`.
 ///
 /// It has pipelines, variables, `if`, `with` and `range`, and the functions of both. It lacks
 /// `define`, `template`, `block`, `break` and `continue`.
@@ -22,7 +23,7 @@ public struct Template: Sendable {
     var term: Term
   }
 
-  /// `a | f b` has become the call `f b a`.
+  /// A term. The pipeline `a | f b` is represented as the call `f b a`.
   indirect enum Term: Sendable {
     case constant(TemplateValue)
     case dot
@@ -46,7 +47,7 @@ public struct Template: Sendable {
     nodes = try parser.parse()
   }
 
-  /// Returns the path at which the monitor shows the present value of a query.
+  /// Returns the path at which the monitor shows the current value of a query.
   public static func tableLink(to query: String) -> String {
     "/graph?g0.expr=\(TemplateFunction.queryEscaped(query))&g0.tab=1"
   }
@@ -61,7 +62,8 @@ public struct Template: Sendable {
     return expansion.output
   }
 
-  /// As in Prometheus, an error takes the text's place, so that the alert fires all the same.
+  /// Expands an alert template. As in Prometheus, an error replaces the text, so that the alert
+  /// still fires.
   public func expand(
     labels: Labels, value: Double, externalURL: String = "", query: @escaping Querier
   )
@@ -81,7 +83,7 @@ public struct Template: Sendable {
   }
 }
 
-/// Says why a template cannot be read or expanded.
+/// The reason why a template cannot be parsed or expanded.
 public enum TemplateError: Error, Equatable, CustomStringConvertible {
   case unclosed(String)
   case unexpected(String)
@@ -94,7 +96,7 @@ public enum TemplateError: Error, Equatable, CustomStringConvertible {
   case tooDeep, tooLarge
 
   static let depthMax = 50
-  /// The output has at most so many bytes, and so has each text on the way to it.
+  /// The maximum size of the output, and of each intermediate string.
   static let bytesMax = 64 << 10
 
   public var description: String {

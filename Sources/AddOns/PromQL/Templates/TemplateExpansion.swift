@@ -3,7 +3,7 @@ import Base
 /// One run of a template.
 struct TemplateExpansion {
   private(set) var output = ""
-  /// The innermost variable is the last.
+  /// The variables in scope, innermost last.
   private var variables: [(name: String, value: TemplateValue)]
   private let query: Template.Querier
   private var stepsLeft = 100_000
@@ -42,7 +42,8 @@ struct TemplateExpansion {
     }
   }
 
-  /// The variables that are declared within a control end with it.
+  /// Runs the body of a control structure. Variables that are declared in it go out of scope at its
+  /// end.
   private mutating func run(
     _ nodes: [Template.Node], dot: TemplateValue, binding head: Template.Pipeline,
     to values: [TemplateValue]

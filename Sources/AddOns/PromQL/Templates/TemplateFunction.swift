@@ -12,7 +12,8 @@ struct TemplateFunction: Sendable {
   enum Body {
     case plain(Plain)
     case query, externalURL, urlQuery
-    /// Gives the first argument of this truth, or the last, and evaluates none behind it.
+    /// Returns the first argument with this truth value, or else the last. Later arguments are not
+    /// evaluated.
     case first(isTrue: Bool)
   }
 
@@ -155,7 +156,7 @@ struct TemplateFunction: Sendable {
     }.joined()
   }
 
-  /// An IP address stays whole, and so does the port.
+  /// Removes the domain from a host name. An IP address and the port are preserved.
   private static func withoutDomain(_ text: String) -> String {
     let host = text.prefix { $0 != ":" }
     guard host.contains(where: \.isLetter) else { return text }
@@ -165,7 +166,7 @@ struct TemplateFunction: Sendable {
   private static func replacing(_ pattern: String, with template: String, in text: String) throws
     -> String
   {
-    // Each character may be a match, so the product bounds the result before it is made.
+    // Each character may be a match, so the product bounds the result size in advance.
     guard template.utf8.count * text.utf8.count < 16 << 20 else { throw TemplateError.tooLarge }
     return try CapturingPattern(pattern).replacingMatches(in: text, with: template)
   }

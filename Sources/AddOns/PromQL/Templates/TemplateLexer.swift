@@ -1,10 +1,10 @@
-/// Cuts a template into texts and the tokens of its actions. Comments are dropped.
+/// Splits a template into literal text and the tokens of its actions. Comments are dropped.
 struct TemplateLexer {
   private var rest: ArraySlice<UInt8>
 
   enum Token: Equatable {
     case text(String)
-    /// A sign such as `{{` and `|`, a keyword, a number, or a name with its fields.
+    /// Punctuation such as `{{` and `|`, a keyword, a number, or a name with its fields.
     case word(String)
     case string(String)
   }

@@ -1,6 +1,7 @@
 import Base
 
-/// Builds a template's tree. Unknown functions and variables are found here, before any alert.
+/// Builds a template's syntax tree. Unknown functions and variables are detected here, before any
+/// alert fires.
 struct TemplateParser {
   private var rest: ArraySlice<TemplateLexer.Token>
   private var variables = ["$"] + Template.predefined.map(\.variable)
@@ -66,7 +67,7 @@ struct TemplateParser {
     return Template.Pipeline(variables: names, isDeclaration: sign == ":=", term: term)
   }
 
-  /// Reads commands with bars between them. Each gets the one before as its last argument.
+  /// Reads commands separated by pipes. Each gets the previous result as its last argument.
   private mutating func commands(depth: Int, input: Template.Term? = nil) throws(TemplateError)
     -> Template.Term
   {
@@ -130,7 +131,7 @@ struct TemplateParser {
     return word == "." ? .dot : TemplateFunction.named[word].map { .call(word, $0, []) }
   }
 
-  /// Takes the next word, and the names behind its dots as fields.
+  /// Consumes the next word, and reads the names after its dots as fields.
   private mutating func fields(of term: Template.Term) throws(TemplateError) -> Template.Term {
     let parts = word().split(byte: ".", omittingEmptySubsequences: false)
     let names = parts.dropFirst().map(String.init)
@@ -139,7 +140,7 @@ struct TemplateParser {
     return .fields(term, names)
   }
 
-  /// Returns the empty text for a token that is no word.
+  /// Returns the word at this lookahead distance, or an empty string if the token is not a word.
   private func word(at distance: Int = 0) -> String {
     if case .word(let word) = rest.dropFirst(distance).first { word } else { "" }
   }

@@ -18,7 +18,7 @@ extension TemplateValue {
     Dictionary((object.object?.members ?? []).map { ($0.name, TemplateValue($0.value)) }) { $1 }
   }
 
-  /// These are the members of a JSON object, ordered by their keys as Go ranges over a map.
+  /// The members of a JSON object, sorted by key as Go templates range over a map.
   var members: [(key: TemplateValue, element: TemplateValue)] {
     Self.fields(of: asJSON).sorted { $0.key < $1.key }.map { (.text($0), $1) }
   }

@@ -10,7 +10,7 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
   case list([TemplateValue])
   /// The template's data, or a sample. Both have the fields `Labels` and `Value`.
   case record([String: TemplateValue])
-  /// An object of JSON, or null. Its other values become the cases above.
+  /// A JSON object or null. Other JSON values are converted to the cases above.
   case json(JSONValue)
 
   init(sample series: TimeSeries) {
@@ -47,7 +47,7 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// Zero and all that is empty are false.
+  /// The truth value. Zero and empty values are false.
   var isTrue: Bool {
     switch self {
     case .bool(let flag): flag
@@ -70,7 +70,7 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
     return description
   }
 
-  /// A text counts if it spells a number, since labels are texts.
+  /// Converts to a number. A numeric string is accepted, because labels are strings.
   func asNumber() throws(TemplateError) -> Double {
     if case .number(let number) = self { return number }
     guard let number = Double(description) else {
@@ -79,7 +79,7 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
     return number
   }
 
-  /// A missing label is the empty text.
+  /// Returns a field. A missing label is the empty string.
   func field(_ name: String) throws(TemplateError) -> TemplateValue {
     if let result = try method(name) { return result }
     if case .labels(let labels) = self { return .text(labels[name]) }
@@ -106,7 +106,7 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
     return list[index]
   }
 
-  /// Unlike Go, this compares a whole number with a fraction, so that `gt $value 5` works.
+  /// Unlike Go, this compares an integer with a float, so that `gt $value 5` works.
   func isLess(than other: TemplateValue) throws(TemplateError) -> Bool {
     isText ? try description < other.asText() : try asNumber() < other.asNumber()
   }

@@ -1,13 +1,13 @@
 public import JSON
 public import KubeClientCore
 
-/// The objects with which `keelson app new` runs one image and leads requests to it.
+/// The objects with which `keelson app new` runs one image and routes requests to it.
 public struct Application: Sendable {
   public let name: String
   public let namespace: String
   /// Without a port the application gets neither a Service nor a route.
   public var port: UInt16?
-  /// An Ingress leads this host name to the application. Without one, a node port does.
+  /// The host name that an Ingress routes to the application. Without one, a node port is used.
   public var host: String?
   public var variables: [String: String] = [:]
   /// The name of the source directory. Names such as `my_app` and `my-app` give the same `name`.
@@ -22,25 +22,26 @@ public struct Application: Sendable {
     self.namespace = namespace
   }
 
-  /// Turns a folder's name into one that a Service may have, which is empty if it has no letter.
+  /// Converts a directory name to a valid Service name. The result is empty if the name has no
+  /// letter.
   public static func name(from text: String) -> String {
     let words = text.lowercased().drop { !$0.isASCII || !$0.isLetter }.prefix(63)
       .split { !$0.isASCII || !($0.isLetter || $0.isNumber) }
     return words.joined(separator: "-")
   }
 
-  /// Tells whether `keelson app new` has made the object, and so may change it.
+  /// Returns whether `keelson app new` created the object, and may therefore change it.
   public static func owns(_ object: JSONValue) -> Bool {
     object.at("metadata", "labels", managerLabel).string == manager
   }
 
   public var deployment: ObjectAddress { address("apps/v1", "Deployment") }
-  /// This exists only once the user has given the Deployment a strategy.
+  /// The Rollout, which exists only after the user has set a strategy on the Deployment.
   public var rollout: ObjectAddress { address("keelson.dev/v1", "Rollout") }
   public var service: ObjectAddress { address("v1", "Service") }
   public var ingress: ObjectAddress { address("networking.k8s.io/v1", "Ingress") }
 
-  /// Returns the writes that make or update the objects.
+  /// Returns the writes that create or update the objects.
   public func writes(image: String) -> [APIWrite] {
     let pod: JSONValue = [
       "metadata": ["labels": labels], "spec": ["containers": [container(image: image)]],

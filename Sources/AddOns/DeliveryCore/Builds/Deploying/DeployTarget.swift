@@ -1,10 +1,10 @@
 public import JSON
 import KubeClientCore
 
-/// A Deployment or a Rollout, as far as deploying an image to it goes.
+/// A Deployment or a Rollout to which an image is deployed.
 public struct DeployTarget: Sendable {
   private let object: JSONValue
-  /// The Rollout that steers the workload, which may be the workload itself.
+  /// The Rollout that manages the workload, which may be the workload itself.
   private let rollout: JSONValue?
 
   /// `rollout` is the Rollout of the same name, if there is one.
@@ -15,8 +15,8 @@ public struct DeployTarget: Sendable {
     self.rollout = isManagedByRollout || object["kind"] == "Rollout" ? rollout : nil
   }
 
-  /// A canary has both a Deployment and a Rollout. This is the kind of the one that the user wrote,
-  /// if that is the other one.
+  /// A canary has both a Deployment and a Rollout. This is the kind of the one that the user
+  /// created, or nil if that is this object.
   public var primaryKind: String? {
     if containers.isEmpty { return "Deployment" }
     let owners = object.at("metadata", "ownerReferences").elements
@@ -29,8 +29,8 @@ public struct DeployTarget: Sendable {
     containers.first { $0["name"]?.string == container }?["image"]?.string
   }
 
-  /// Returns a merge patch that holds only while the workload is as it was seen. `kubectl rollout
-  /// history` shows the cause.
+  /// Returns a merge patch that applies only if the workload has not changed since it was read.
+  /// `kubectl rollout history` shows the cause.
   public func patch(setting image: String, of container: String, cause: String) -> JSONValue {
     let changed = containers.map {
       $0["name"]?.string == container ? $0.merging(["image": .string(image)]) : $0
@@ -44,7 +44,7 @@ public struct DeployTarget: Sendable {
     ]
   }
 
-  /// Tells how far the rollout of an image has come, once the container has been given it.
+  /// Returns the progress of an image's rollout, after the image was set on the container.
   public func outcome(of image: String, in container: String) -> StepOutcome {
     guard self.image(of: container) == image else {
       let reason = rollout?.at("status", "failure").string
@@ -54,7 +54,8 @@ public struct DeployTarget: Sendable {
     return rollout.map { outcome(ofRollout: $0.at("status")) } ?? deploymentOutcome
   }
 
-  /// A canary is done once it serves, however long the previous version's pods stand by.
+  /// A canary succeeds as soon as it serves traffic, even if the previous version's pods are still
+  /// running.
   private func outcome(ofRollout status: JSONValue) -> StepOutcome {
     let observed = status["workloadObservedGeneration"]?.int64 ?? 0
     guard object["kind"] == "Rollout" || observed >= object.generation else {
@@ -68,7 +69,7 @@ public struct DeployTarget: Sendable {
     }
   }
 
-  /// This is the rule of `kubectl rollout status`.
+  /// The outcome according to the rule of `kubectl rollout status`.
   private var deploymentOutcome: StepOutcome {
     let desired = object.at("spec", "replicas").int64
     let counts = ["replicas", "updatedReplicas", "availableReplicas"]

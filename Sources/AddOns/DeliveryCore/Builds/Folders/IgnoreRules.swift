@@ -3,14 +3,15 @@ import Regex
 
 /// The patterns of a `.dockerignore`, which keep files out of a build.
 ///
-/// A pattern starts at the folder's root, and takes all that lies below what it matches. The last
-/// one that matches decides, and one that begins with `!` brings files back.
+/// A pattern is relative to the context's root, and also matches everything below a matching
+/// directory. The last matching pattern wins, and a pattern that starts with `!` includes files
+/// again.
 public struct IgnoreRules: Sendable {
   private var rules: [(pattern: Pattern, isException: Bool)] = []
   /// Each exception's text up to its first wildcard.
   private var exceptionStems: [String] = []
 
-  /// A line is no pattern.
+  /// A line is not a valid pattern.
   public struct Malformed: Error, Equatable, CustomStringConvertible {
     let line: Int
 
@@ -36,13 +37,14 @@ public struct IgnoreRules: Sendable {
     }
   }
 
-  /// Tells whether a path, which is relative to the folder, stays out.
+  /// Returns whether a path, relative to the context, is excluded.
   public func ignores(_ path: String) -> Bool {
     let bytes = Bytes(path)
     return rules.last { $0.pattern.matches(in: bytes) }?.isException == false
   }
 
-  /// Tells whether an ignored folder has to be searched all the same.
+  /// Returns whether an ignored directory must still be searched, because an exception may match
+  /// inside it.
   public func mayHaveExceptions(below directory: String) -> Bool {
     exceptionStems.contains { $0.hasPrefix(bytes: directory + "/") || directory.hasPrefix($0) }
   }

@@ -6,10 +6,11 @@ struct PipelineJobs {
   let pipeline: Pipeline
   let toolbox: Toolbox
 
-  /// The watcher's Job and pod have this label, with the pipeline's name as its value.
+  /// The label on the watcher's Job and pod. Its value is the pipeline's name.
   static let watcherLabel = "keelson.dev/watches"
 
-  /// The watcher ends at a commit other than `known`, or after `tries` failures.
+  /// Returns the watcher Job. It exits when it sees a commit other than `known`, or after `tries`
+  /// failures.
   func watch(known: String?, tries: Int) -> StepJob {
     let variables = [
       "REVISION": pipeline.head, "KNOWN": known ?? "", "TRIES": String(tries),
@@ -30,7 +31,8 @@ struct PipelineJobs {
     return job("build", [fetcher, builder.merging(["resources": build.at("resources")])])
   }
 
-  /// A test runs in the built image, or in an image of its own and then in the source's folder.
+  /// Returns a test Job. The test runs in the built image or, if it specifies its own image, in the
+  /// source directory.
   func test(_ test: JSONValue, of release: Release) -> StepJob {
     let built = JSONValue.text(release.status.image)
     let fetcher = git(
@@ -71,7 +73,8 @@ struct PipelineJobs {
     return job
   }
 
-  /// Once a commit is known, all Jobs get that one, wherever the branch has moved.
+  /// Returns the revision to fetch. Once a commit is known, all Jobs use it, even if the branch has
+  /// moved.
   private func revision(of release: Release) -> String {
     release.status.commit?.id ?? release.revision ?? pipeline.head
   }

@@ -1,6 +1,7 @@
-/// The shell scripts of a pipeline's Jobs. Their inputs are the variables in capitals.
+/// The shell scripts of a pipeline's Jobs. Their inputs are the uppercase variables.
 enum PipelineScripts {
-  /// Has git use what the Secret holds, and give up on a server that has gone silent.
+  /// Configures git to use the Secret's credentials, and to time out if the server stops
+  /// responding.
   private static let gitSetup = #"""
     export GIT_TERMINAL_PROMPT=0 GIT_HTTP_LOW_SPEED_LIMIT=1 GIT_HTTP_LOW_SPEED_TIME=60
     export GIT_SSH_COMMAND="ssh -i /git/ssh-privatekey -o UserKnownHostsFile=/git/known_hosts \
@@ -12,8 +13,8 @@ enum PipelineScripts {
     fi
     """#
 
-  /// Checks a revision out, and gives its commit as the result. An abbreviated commit, and a server
-  /// that only serves files, need the whole history.
+  /// Checks out a revision, and writes its commit as the result. Abbreviated commits and dumb HTTP
+  /// servers need the full history.
   static let fetch = #"""
     \#(gitSetup)
     git init --quiet --template= --initial-branch=keelson/none \#(StepJob.sourceDirectory)
@@ -32,11 +33,11 @@ enum PipelineScripts {
     git --no-pager log -1 --format='commit %h by %an: %s'
     """#
 
-  /// A test may run as any user, and may write beside the source.
+  /// Makes the source writable, because a test may run as any user and may write to it.
   static let fetchForTest = fetch + "\nchmod -R a+rwX ."
 
-  /// Ends with the branch's commit as its result once that differs from the known one. A request
-  /// to its port only makes it look sooner, so the caller needs no credentials.
+  /// Exits with the branch's commit as the result when that differs from the known commit. A
+  /// request to its port only triggers an earlier poll, so the caller needs no credentials.
   static let watch = #"""
     \#(gitSetup)
     mkdir -p /tmp/www/cgi-bin
@@ -85,7 +86,7 @@ enum PipelineScripts {
     done
     """#
 
-  /// The URL is not quoted, since one from a file often ends in a newline.
+  /// Calls the webhook. The URL is not quoted, because a URL from a file often ends in a newline.
   static let notify = #"""
     set -f
     \#(curl) --proto =http,https --globoff --output /dev/null \

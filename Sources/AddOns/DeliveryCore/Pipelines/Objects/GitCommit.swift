@@ -1,12 +1,12 @@
 import JSON
 
-/// The change that a release is made of.
+/// The Git commit from which a release is built.
 struct GitCommit: Hashable, Sendable, CustomStringConvertible {
   let id: String
   let author: String
   let subject: String
 
-  /// With this format `git log` prints what `init(log:)` reads.
+  /// The `git log` format that `init(log:)` parses.
   static let logFormat = "%H%n%an <%ae>%n%s"
 
   init?(log: String) {

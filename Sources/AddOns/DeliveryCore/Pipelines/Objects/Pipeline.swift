@@ -2,9 +2,10 @@ import Base
 public import JSON
 public import KubeClientCore
 
-/// The object Pipeline: how the commits of one repository become running versions.
+/// A Pipeline object, which specifies how the commits of one repository are built, tested and
+/// deployed.
 ///
-/// The API has checked it against its schema, and has filled in the defaults.
+/// The API server has validated it against its schema and applied the defaults.
 public struct Pipeline: Sendable {
   let object: JSONValue
   let name: String
@@ -50,13 +51,13 @@ public struct Pipeline: Sendable {
     return delivery + (spec.at("deploy", "approval") == "Manual" ? [.approve, .deploy] : [.deploy])
   }
 
-  /// Git's name for the head of the branch.
+  /// The Git ref of the branch head.
   var head: String { spec.at("source", "branch").string.map { "refs/heads/" + $0 } ?? "HEAD" }
 
-  /// The time between two looks at the repository. With 0 it is not watched.
+  /// The interval between polls of the repository. 0 disables polling.
   public var pollSeconds: Int64 { spec.at("source", "pollSeconds").int64 ?? 0 }
 
-  /// The image has the tag `candidate` until it has passed the tests.
+  /// The build spec. The image has the tag `candidate` until it has passed the tests.
   var buildSpec: BuildSpec {
     let build = spec.at("build")
     var buildSpec = BuildSpec(repository: name)
@@ -70,14 +71,14 @@ public struct Pipeline: Sendable {
     return buildSpec
   }
 
-  /// Picks this pipeline's releases from those of its namespace, the oldest first.
+  /// Returns this pipeline's releases among those of its namespace, oldest first.
   public func releases(among objects: [JSONValue]) -> [Release] {
     objects.filter { $0.at("spec", "pipeline").string == name }.map(Release.init)
       .sorted { ($0.creationTime, $0.number, $0.name) < ($1.creationTime, $1.number, $1.name) }
   }
 
-  /// Returns the write that starts a release of the revision, or else of the branch's head. It
-  /// fails with 409 if somebody else has taken the next number.
+  /// Returns the write that starts a release of the revision, or else of the branch head. It fails
+  /// with 409 if another client has already used the next number.
   public func startRelease(of revision: String?, after releases: [Release]) -> APIWrite {
     let next = "\(name)-\(lastNumber(of: releases) + 1)"
     return .create(
@@ -87,17 +88,19 @@ public struct Pipeline: Sendable {
       ]))
   }
 
-  /// The status remembers the number, so that a deleted release's name is not given again.
+  /// Returns the highest release number. The status records it, so that a deleted release's name is
+  /// not reused.
   func lastNumber(of releases: [Release]) -> Int64 {
     releases.map(\.number).reduce(object.at("status", "lastNumber").int64 ?? 0, max)
   }
 }
 
 extension JSONValue {
-  /// These fields make another object go with this one.
+  /// The fields that make this object the owner of another object.
   var ownerMetadata: JSONValue { ["metadata": ["ownerReferences": asOwner]] }
 
-  /// Names a Job of this object. A part of the UID tells it from that of a deleted namesake.
+  /// Returns the name of a Job of this object. A UID prefix distinguishes it from the Job of a
+  /// deleted object with the same name.
   func jobName(for step: String) -> String {
     "\(name)-\(step)-\(uid.prefix(5))"
   }

@@ -1,7 +1,7 @@
 public import JSON
 public import KubeClientCore
 
-/// The object Release: one commit's way through a pipeline, and afterwards the record of it.
+/// A Release object, which tracks one commit through a pipeline and remains as a record afterwards.
 public struct Release: Sendable {
   let object: JSONValue
   public let address: ObjectAddress
@@ -22,13 +22,14 @@ public struct Release: Sendable {
   var revision: String? { object.at("spec", "revision").string }
   var creationTime: String { object.at("metadata", "creationTimestamp").string ?? "" }
 
-  /// This is 7 for the release `web-7` of the pipeline `web`, and 0 for any other form of name.
+  /// The sequence number: 7 for the release `web-7` of the pipeline `web`, and 0 for any other form
+  /// of name.
   var number: Int64 {
     let digits = name.hasPrefix(pipelineName + "-") ? name.dropFirst(pipelineName.count + 1) : ""
     return Int64(UInt32(digits) ?? 0)
   }
 
-  /// Tells a person how the release stands, whose change it is, and the last lines of a failure.
+  /// A summary for users: the release's state, its commit, and the last log lines of a failure.
   public var report: String {
     let headline = "\(name): \(status.message ?? status.phase.rawValue)"
     return [headline, status.commit?.description, status.lastLines].compactMap(\.self)
@@ -43,7 +44,7 @@ public struct Release: Sendable {
     ])
   }
 
-  /// Returns the write that stores `status`, unless the object has it already.
+  /// The write that stores `status`, or none if it is unchanged.
   var statusWrites: [APIWrite] {
     status.json == object.at("status") ? [] : [.status(address, status.json, observed: object)]
   }

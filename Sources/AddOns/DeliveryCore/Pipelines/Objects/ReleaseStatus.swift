@@ -9,7 +9,7 @@ public enum ReleasePhase: String, Sendable {
   case awaitingApproval = "AwaitingApproval"
   case succeeded = "Succeeded"
   case failed = "Failed"
-  /// A newer release has begun to deploy.
+  /// A newer release has started to deploy.
   case superseded = "Superseded"
 
   public var isFinal: Bool { [.succeeded, .failed, .superseded].contains(self) }
@@ -17,19 +17,20 @@ public enum ReleasePhase: String, Sendable {
   init?(_ json: JSONValue) { self.init(rawValue: json.string ?? "") }
 }
 
-/// All that is known of a release. The controller keeps nothing else.
+/// The complete state of a release. The controller stores nothing else.
 public struct ReleaseStatus: Hashable, Sendable {
   public var phase: ReleasePhase
   public var message: String?
   public var stages: [StageRecord]
   var commit: GitCommit?
-  /// The reference by digest.
+  /// The image reference by digest.
   var image: String?
-  /// The end of the log of the step that has failed.
+  /// The last log lines of the failed step.
   var lastLines: String?
-  /// The image is set once only, since setting it again would restart a canary that was taken back.
+  /// Whether the image was set on the workload. It is set only once, because setting it again would
+  /// restart a canary that was rolled back.
   var isImageSet: Bool
-  /// This tells how the webhook has fared, if one is due.
+  /// The state of the webhook call, or nil if none is needed.
   var notification: ReleasePhase?
 
   init(_ json: JSONValue) {
@@ -53,17 +54,17 @@ public struct ReleaseStatus: Hashable, Sendable {
     ])
   }
 
-  /// Returns the record of a stage, which is blank before the stage begins.
+  /// Returns the record of a stage, which is empty before the stage starts.
   subscript(stage: Pipeline.Stage) -> StageRecord {
     stages.first { $0.name == stage.name } ?? StageRecord(["name": .string(stage.name)])
   }
 }
 
-/// The course of one stage of a release.
+/// The progress of one stage of a release.
 public struct StageRecord: Hashable, Sendable {
   public let name: String
   public var phase: ReleasePhase
-  /// The stages `approve` and `deploy` have no Job.
+  /// The name of the stage's Job. The stages `approve` and `deploy` have none.
   public var job: String?
   var startTime: WallTime?
   var endTime: WallTime?
@@ -76,7 +77,7 @@ public struct StageRecord: Hashable, Sendable {
     endTime = json["endTime"]?.string.flatMap(WallTime.init(rfc3339:))
   }
 
-  /// This is nil until the stage has ended.
+  /// The stage's duration, or nil until it has finished.
   public var duration: Duration? {
     guard let startTime, let endTime else { return nil }
     return .milliseconds(max(0, endTime.milliseconds - startTime.milliseconds))

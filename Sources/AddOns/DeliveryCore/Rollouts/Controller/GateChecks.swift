@@ -5,7 +5,7 @@ import JSON
 import KubeClientCore
 import Objects
 
-/// The queries and Jobs that one Rollout's gates need now, and the outcomes that have come.
+/// The queries and Jobs that one Rollout's gates need now, and the results so far.
 struct GateChecks {
   /// The outcomes, named as in `RolloutAttempt.pendingRuns`.
   private(set) var measurements: [String: Measurement] = [:]
@@ -13,14 +13,15 @@ struct GateChecks {
   /// The writes for each Job, by its path.
   private(set) var plans: [String: [APIWrite]] = [:]
   private let rollout: JSONValue
-  /// These are the Rollout's Jobs that no gate has asked for so far.
+  /// The Rollout's Jobs that no gate has claimed so far.
   private var unclaimedJobs: [JSONValue]
 
-  /// A gate's Job has this label, with the name of its attempt.
+  /// The label on a gate's Job. Its value is the name of the attempt.
   static let attemptLabel = "keelson.dev/rollout-attempt"
   private static let queryPath =
     "/api/v1/namespaces/keelson-monitoring/services/prometheus:9090/proxy/api/v1/query?query="
-  /// Together with the usual interval, a silent monitor takes a canary back within 10 s.
+  /// The timeout of a query. With the default interval, an unresponsive monitor rolls a canary back
+  /// within 10 s.
   private static let queryTimeout = Duration.seconds(4)
 
   init(for pair: RolloutPair, in cache: ControllerCache, replies: RolloutResponses, now: WallTime) {
@@ -85,7 +86,8 @@ struct GateChecks {
       "\(failed.reason.isEmpty ? "Failed" : failed.reason); run 'kubectl logs job/\(job.name)'")
   }
 
-  /// A Job that has ended stays for its log until the next attempt.
+  /// Deletes the Jobs that no gate needs. A finished Job is retained for its log until the next
+  /// attempt.
   private mutating func removeUnclaimedJobs(during attempt: RolloutAttempt?) {
     for job in unclaimedJobs where !job.isBeingDeleted {
       let label = job.label(Self.attemptLabel)

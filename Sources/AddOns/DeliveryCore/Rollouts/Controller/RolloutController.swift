@@ -5,12 +5,12 @@ public import KubeClientCore
 public import Objects
 public import ReconcilerKit
 
-/// Takes Rollouts and annotated Deployments through their strategies.
+/// Executes the strategies of Rollouts and annotated Deployments.
 ///
 ///     a Rollout's status --> weights on its Services --> sizes of its Deployment's ReplicaSets
 ///
-/// Each is written only when the one before it is stored. So a version has the weight 0 before it
-/// gets its first pod, and again before it loses its last.
+/// Each is written only after the previous one is stored. A version therefore has the weight 0
+/// before it gets its first pod, and again before it loses its last.
 ///
 /// A Rollout and its Deployment share the Deployment's key. A Service has its own key, because it
 /// may select the pods of several rollouts.
@@ -110,8 +110,8 @@ public struct RolloutController: Controller, Sendable {
     }
   }
 
-  /// Returns the writes that undo all that the controller has done to the user's objects. A
-  /// rollout under way then ends as a rolling update, unless it was being rolled back.
+  /// Returns the writes that revert all of the controller's changes to user objects. A rollout in
+  /// progress then finishes as a rolling update, unless it was being rolled back.
   public static func cleanupWrites(from cache: ControllerCache) -> [APIWrite] {
     var writes = cache.objects(of: .rollouts)
       .compactMap { RolloutPair(named: $0.name, in: $0.namespace, cache) }.flatMap(

@@ -4,15 +4,15 @@ import KubeClientCore
 import NetworkModel
 import Objects
 
-/// The weights that all rollouts together want on the Services of their pods.
+/// The desired traffic weights of all rollouts, for the Services that select their pods.
 ///
 /// Weights by the label `pod-template-hash` belong to this controller, and all others to the user.
 struct ServiceWeights {
-  /// The writes for each Service that is not as wanted, by its path.
+  /// The writes for each Service whose weights differ from the desired ones, by its path.
   private(set) var plans: [String: [APIWrite]] = [:]
-  /// These Rollouts, by uid, must not start or stop pods before the given Services have changed.
+  /// The Services that must be updated before a Rollout starts or stops pods, by the Rollout's UID.
   private(set) var pendingServices: [String: [ObjectKey]] = [:]
-  /// These Rollouts, by uid, cannot continue for the given reason.
+  /// The reason why a Rollout cannot continue, by its UID.
   private(set) var blockers: [String: String] = [:]
 
   init(of services: [StoredObject], in cache: ControllerCache) {
@@ -26,7 +26,7 @@ struct ServiceWeights {
     }
   }
 
-  /// Weighs the Services that select the pods of one rollout.
+  /// Computes the weights of the Services that select the pods of one rollout.
   init(for pair: RolloutPair, in cache: ControllerCache) {
     let sets =
       pair.needsWeights
@@ -43,7 +43,8 @@ struct ServiceWeights {
     return FollowedCollection.services.annotate(service, TrafficWeights.annotation, nil)
   }
 
-  /// With a misspelled name the real preview would lead to the stable version, and pass any gate.
+  /// Checks that the preview Service selects the pods. With a misspelled name, the real preview
+  /// Service would route to the stable version and pass any gate.
   private mutating func checkPreview(of pair: RolloutPair, in cache: ControllerCache) {
     guard let name = pair.progress?.attempt?.strategy.previewService else { return }
     let service = cache.object(of: .services, named: name, in: pair.rollout.namespace)

@@ -22,7 +22,7 @@ struct StatusUpdate {
     }
     next.attempt?.record(measurements, at: now)
     next.advance(workload, now: now)
-    // An undo has to know which template it leaves.
+    // An undo must know which template it reverts.
     if request != .undo || workload.target == next.desiredVersion,
       let pendingRequest = request.take()
     {
@@ -32,7 +32,8 @@ struct StatusUpdate {
     progress = next
   }
 
-  /// Starts again if the stable version is gone, as after a time without the add-on.
+  /// Returns the stored progress, or new progress if the stable version no longer exists, for
+  /// example after the add-on was disabled.
   private static func resumed(_ stored: RolloutProgress?, in workload: RolloutTarget)
     -> RolloutProgress?
   {
@@ -44,14 +45,14 @@ struct StatusUpdate {
     return stored
   }
 
-  /// The status may change at these times without any other news.
+  /// The times at which the status may change without any other event.
   var deadlines: [WallTime] {
     guard let progress, let workload = pair.workload else { return [] }
     let times = progress.attempt?.deadlines(for: workload) ?? []
     return (times + [progress.standbyEnd].compactMap(\.self)).filter { $0 > now }
   }
 
-  /// Stores the status, and tells of a new message by an Event on the user's object.
+  /// The writes that store the status and report a new message with an Event on the user's object.
   var writes: [APIWrite] {
     let (old, new, summary) = (pair.rollout["status"], status, summary)
     guard old != new else { return [] }
@@ -83,7 +84,8 @@ struct StatusUpdate {
     for count in ["replicas", "updatedReplicas", "readyReplicas", "availableReplicas"] {
       status[count] = pair.deployment?["status"]?[count] ?? 0
     }
-    // Until a new template has reached the sets, the phase still tells of the one before.
+    // Until the ReplicaSets reflect a new template, the phase still describes the previous
+    // template.
     let isCurrent = blocker != nil || pair.workload?.target != nil
     let generations = [
       ("observedGeneration", pair.rollout.generation),
@@ -95,7 +97,7 @@ struct StatusUpdate {
     return JSONValue.null.merging(.object(status)).merging(progress?.json ?? [:])
   }
 
-  /// Spells a selector as autoscalers read it from the subresource `scale`.
+  /// Formats a selector as autoscalers read it from the `scale` subresource.
   private static func text(of selector: MetaV1.LabelSelector) -> String {
     let expressions = selector.matchExpressions.map { expression in
       let (key, values) = (expression.key, expression.values.joined(separator: ","))

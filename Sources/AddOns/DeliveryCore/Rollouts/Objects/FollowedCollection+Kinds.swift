@@ -3,12 +3,12 @@ public import KubeClientCore
 import Objects
 
 extension ObjectAddress {
-  /// Deployments wait for orders while this object exists.
+  /// The ConfigMap whose existence makes Deployments wait for replica overrides.
   public static let replicaOverrideSwitch = Self(
     "v1", "ConfigMap", namespace: ReplicaOverride.switchNamespace, name: ReplicaOverride.switchName)
 }
 
-/// The collections that rollouts are made of.
+/// The collections that the rollout controller watches.
 extension FollowedCollection {
   static let rollouts = Self("keelson.dev/v1", "Rollout")
   static let deployments = Self("apps/v1", "Deployment")
@@ -23,13 +23,15 @@ extension FollowedCollection {
     address(of: object.name, in: object.namespace)
   }
 
-  /// Sets an annotation, or removes it for nil. There is no write if it is so already.
+  /// Returns the write that sets an annotation, or removes it for nil. There is no write if nothing
+  /// changes.
   func annotate(_ object: JSONValue, _ key: String, _ value: String?) -> [APIWrite] {
     guard object.annotation(key) != value else { return [] }
     return [.patch(address(like: object), ["metadata": ["annotations": [key: .text(value)]]])]
   }
 
-  /// Replaces the pod template, unless somebody has changed the object meanwhile.
+  /// Returns the write that replaces the pod template. It fails if the object has changed since it
+  /// was read.
   func setTemplate(of object: JSONValue, to template: JSONValue) -> APIWrite? {
     guard let old = object["spec"]?["template"]?.object, let new = template.object, old != new
     else { return nil }

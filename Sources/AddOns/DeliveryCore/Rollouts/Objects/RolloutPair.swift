@@ -3,19 +3,21 @@ import JSON
 import KubeClientCore
 import Objects
 
-/// A Rollout and the Deployment of the same name. The user makes either, and it owns the other.
+/// A Rollout and the Deployment of the same name. The user creates one of them, which then owns the
+/// other.
 ///
-/// So there is one mechanism for both: the Deployment has the pods and the strategy, and the
-/// Rollout's status has the progress, out of the reach of `kubectl replace` and `rollout undo`.
+/// Both cases use one mechanism: the Deployment has the pods and the strategy, and the Rollout's
+/// status has the progress, where `kubectl replace` and `rollout undo` cannot change it.
 struct RolloutPair {
   let rollout: JSONValue
   let deployment: JSONValue?
-  /// The progress as it is stored. Effects follow only from this, so none runs ahead of a crash.
+  /// The stored progress. Effects depend only on stored state, so that a crash cannot lose the
+  /// reason for an effect.
   let progress: RolloutProgress?
-  /// This is nil while there is no Deployment that the Rollout can steer.
+  /// The Deployment's state, or nil while there is no Deployment that the Rollout can control.
   private(set) var workload: RolloutTarget?
 
-  /// This annotation of a Deployment says which generation of its Rollout it was made from.
+  /// The Deployment annotation with the generation of the Rollout from which it was generated.
   private static let generationAnnotation = "keelson.dev/rollout-generation"
 
   /// Returns nil unless the Rollout exists and is not being deleted.
@@ -32,13 +34,13 @@ struct RolloutPair {
     if isDeploymentStale { workload?.target = nil }
   }
 
-  /// Returns whether the Rollout was made for an annotated Deployment.
+  /// Whether the Rollout was generated for an annotated Deployment.
   var isGenerated: Bool { deployment.map { rollout.controllerUID == $0.uid } ?? false }
 
   /// Whether several versions have pods or may get some, so that Services need weights.
   var needsWeights: Bool { workload.flatMap { progress?.isSteady(in: $0) } == false }
 
-  /// Says why the two cannot work together.
+  /// The reason why the Rollout and the Deployment cannot work together.
   var blocker: String? {
     if isGenerated {
       guard AppsV1.Deployment(value: deployment).spec.strategy.type == "Recreate" else {
@@ -59,9 +61,10 @@ struct RolloutPair {
     !isGenerated && deployment?.annotation(Self.generationAnnotation) != String(rollout.generation)
   }
 
-  // MARK: - Keeping the two together
+  // MARK: - Synchronizing the Rollout and the Deployment
 
-  /// Gives an annotated Deployment its Rollout, and frees one that has lost the annotation.
+  /// Returns the writes that create the Rollout of an annotated Deployment, or detach a Deployment
+  /// whose annotation was removed.
   static func attachWrites(of deployment: JSONValue, in cache: ControllerCache) -> [APIWrite] {
     guard deployment.annotation(ReplicaOverride.strategyAnnotation) != nil else {
       return detachWrites(of: deployment, in: cache)
@@ -79,7 +82,7 @@ struct RolloutPair {
     ]
   }
 
-  /// Removes the Deployment's order, and the Rollout that was made for it.
+  /// Returns the writes that remove the Deployment's replica override and its generated Rollout.
   static func detachWrites(of deployment: JSONValue, in cache: ControllerCache) -> [APIWrite] {
     let writes = FollowedCollection.deployments.annotate(
       deployment, ReplicaOverride.annotation, nil)
@@ -91,7 +94,7 @@ struct RolloutPair {
     cache.object(of: .rollouts, named: deployment.name, in: deployment.namespace)
   }
 
-  /// Brings the spec of a user's Rollout into its Deployment.
+  /// The writes that copy the spec of a user's Rollout to its Deployment.
   var deploymentUpdate: [APIWrite] {
     guard blocker == nil, isDeploymentStale, let spec = rollout["spec"] else { return [] }
     let annotations: JSONValue = [
@@ -106,7 +109,8 @@ struct RolloutPair {
     return [.apply(address, fields, manager: "keelson-rollouts")]
   }
 
-  /// Replaces a withdrawn template: first in the Rollout if that has one, then in the Deployment.
+  /// The writes that revert a rolled-back template: first in the Rollout if it has one, then in the
+  /// Deployment.
   var templateRevertWrites: [APIWrite] {
     guard let progress, let deployment, let target = workload?.target,
       target == progress.rolledBack,
@@ -118,10 +122,11 @@ struct RolloutPair {
     ].compactMap(\.self)
   }
 
-  /// Tells the Deployment's controller the sizes, or puts back the template of a withdrawn version.
+  /// The writes that pass the ReplicaSet sizes to the Deployment controller, or revert the template
+  /// of a rolled-back version.
   var replicaOverrideWrites: [APIWrite] {
     guard let progress, let deployment, let workload else { return [] }
-    // Whoever waits in `kubectl rollout status` has to see the failure before the template returns.
+    // `kubectl rollout status` must see the failure before the template is reverted.
     if progress.failure == nil || workload.showsFailure, let write = templateRevertWrites.first {
       return [write]
     }

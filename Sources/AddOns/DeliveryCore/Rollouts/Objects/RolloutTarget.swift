@@ -3,17 +3,17 @@ import JSON
 import KubeClientCore
 import Objects
 
-/// All that a rollout needs to know of a Deployment and its ReplicaSets.
+/// The state of a Deployment and its ReplicaSets that a rollout needs.
 struct RolloutTarget {
   var strategy: Result<Strategy, JSONFieldError>
   var replicas: Int64
-  /// The lowest revision comes first.
+  /// The ReplicaSets, lowest revision first.
   var sets: [ReplicaSet]
-  /// The hash of the Deployment's template. It is nil until a change has reached the sets.
+  /// The hash of the Deployment's template. It is nil until the ReplicaSets reflect a change.
   var target: String?
   var isPaused = false
   var progressDeadline = Duration.seconds(600)
-  /// The Deployment's status makes `kubectl rollout status` fail.
+  /// Whether the Deployment's status makes `kubectl rollout status` fail.
   var showsFailure = false
 
   static let hashLabel = "pod-template-hash"
@@ -21,7 +21,7 @@ struct RolloutTarget {
   struct ReplicaSet {
     let name: String
     let hash: String
-    /// The set asks for this many pods.
+    /// The desired number of pods.
     var replicas: Int64 = 0
     var available: Int64 = 0
     var hasPods = false
@@ -30,7 +30,8 @@ struct RolloutTarget {
 
   subscript(hash: String) -> ReplicaSet? { sets.first { $0.hash == hash } }
 
-  /// The version that serves most, and so is the stable one of a Deployment without a history.
+  /// The version with the most available pods. It is the stable version of a Deployment without a
+  /// history.
   var mostAvailableVersion: String? {
     sets.filter { $0.replicas > 0 }.max { $0.available < $1.available }?.hash ?? target
   }
@@ -52,7 +53,7 @@ struct RolloutTarget {
   }
 }
 
-// MARK: - From the API's objects
+// MARK: - Decoding API objects
 
 extension RolloutTarget {
   init(_ deployment: JSONValue, sets owned: [JSONValue]) {

@@ -1,15 +1,15 @@
 import Base
 
-/// The outcome of one query or Job, with a text for the user.
+/// The result of one query or Job, with a message for the user.
 enum Measurement: Hashable {
   case good(String)
   case bad(String)
 }
 
-/// One gate of an attempt, and how its measurements have gone.
+/// One gate of an attempt, and the results of its measurements.
 struct GateRun: Hashable {
   let gate: Gate
-  /// The next measurement is taken at this time.
+  /// The time of the next measurement.
   var due: WallTime
   var passes = 0
   var failures = 0

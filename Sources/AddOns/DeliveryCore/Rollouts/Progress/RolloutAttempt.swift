@@ -1,21 +1,21 @@
 import Base
 
-/// One new version on its way through the steps of a strategy.
+/// The progress of one new version through the steps of a strategy.
 ///
-/// Each step first waits for the pods that it needs, and only then begins. So no weight is ever
-/// given to pods that are too few for it.
+/// Each step starts only when the pods that it needs are available, so a version never gets more
+/// traffic than its pods can serve.
 struct RolloutAttempt: Hashable {
   /// The hash of the new version's template.
   let candidate: String
-  /// An attempt keeps the strategy that it began with, so that its steps keep their numbers.
+  /// The strategy at the start of the attempt. It is fixed, so that step indexes stay valid.
   let strategy: Strategy
   let startTime: WallTime
   var index = 0
-  /// The candidate gets this percentage of new connections.
+  /// The percentage of new connections that the candidate gets.
   var weight = 0
-  /// The step has waited for its pods since then, and not while the Deployment was paused.
+  /// The time since which the step has waited for its pods. Pausing the Deployment resets it.
   var waitingSince: WallTime?
-  /// This is nil until the step has its pods.
+  /// The time at which the step started, or nil until it has its pods.
   var stepStartTime: WallTime?
   var stepRuns: [GateRun] = []
   var backgroundRuns: [GateRun] = []
@@ -33,7 +33,8 @@ struct RolloutAttempt: Hashable {
     if case .pause = step { stepStartTime != nil } else { false }
   }
 
-  /// The gates that are still to be measured, each by a name that only its next measurement has.
+  /// The gates that still need measurements, each with a name that is unique to its next
+  /// measurement.
   var pendingRuns: [(name: String, run: GateRun)] {
     let ofStep = stepRuns.enumerated().filter { !$1.hasPassed }
     let ofBackground = backgroundRuns.enumerated().filter { _, run in
@@ -43,23 +44,23 @@ struct RolloutAttempt: Hashable {
       + ofBackground.map { (name(of: $1, at: "b\($0)"), $1) }
   }
 
-  /// No other attempt of the same Deployment has this name.
+  /// A name that is unique among the attempts of the Deployment.
   var name: String { String(startTime.milliseconds, radix: 36) }
 
   private func name(of run: GateRun, at position: String) -> String {
     "\(name)-\(position)-\(run.passes + run.failures)"
   }
 
-  /// Returns the times at which the attempt moves on without any other news.
+  /// Returns the times at which the attempt can advance without any other event.
   func deadlines(for workload: RolloutTarget) -> [WallTime] {
     var end = waitingSince?.adding(workload.progressDeadline)
     if case .pause(let time?) = step, let stepStartTime { end = stepStartTime.adding(time) }
     return pendingRuns.map(\.run.due) + [end].compactMap(\.self)
   }
 
-  // MARK: - Moving on
+  // MARK: - Advancing
 
-  /// Counts the measurements, which are named as in `pendingRuns`.
+  /// Records the measurements, which are named as in `pendingRuns`.
   mutating func record(_ measurements: [String: Measurement], at now: WallTime) {
     for (position, run) in stepRuns.enumerated() {
       guard let found = measurements[name(of: run, at: "\(index)-\(position)")] else { continue }
@@ -71,7 +72,7 @@ struct RolloutAttempt: Hashable {
     }
   }
 
-  /// Takes as many steps as are possible now.
+  /// Advances by as many steps as possible.
   mutating func advance(_ workload: RolloutTarget, now: WallTime) -> Outcome {
     if let run = (stepRuns + backgroundRuns).first(where: \.hasFailed) {
       return .failed("gate \(run.gate.name) failed: \(run.lastResult)")
@@ -97,7 +98,7 @@ struct RolloutAttempt: Hashable {
     if isAtPause { move(to: index + 1) }
   }
 
-  /// Leaves out all pauses and gates that remain. The last step still waits for its pods.
+  /// Skips all remaining pauses and gates. The last step still waits for its pods.
   mutating func skipToEnd() {
     move(to: strategy.steps.count - 1)
     backgroundRuns = []

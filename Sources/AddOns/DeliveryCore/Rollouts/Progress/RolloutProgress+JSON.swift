@@ -2,7 +2,7 @@ import Base
 import JSON
 import KubeClientCore
 
-/// Reads and writes the fields of a Rollout's status that hold its state. Null stands for nil.
+/// Encodes and decodes the state fields of a Rollout's status. Null represents nil.
 extension RolloutProgress {
   init?(status: JSONValue) {
     guard let stable = status["stableRS"]?.string else { return nil }
@@ -23,7 +23,7 @@ extension RolloutProgress {
 }
 
 extension RolloutAttempt {
-  /// Returns nil for an attempt that somebody has damaged. It then begins anew.
+  /// Returns nil if the stored attempt is invalid. The attempt then starts again.
   fileprivate init?(_ json: JSONValue) {
     guard let strategy = try? Strategy(json["strategy"]?.string ?? "") else { return nil }
     guard let candidate = json["candidateRS"]?.string, let start = json["startTime"]?.time,

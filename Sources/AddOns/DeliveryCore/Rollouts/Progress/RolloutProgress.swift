@@ -1,26 +1,27 @@
 import Base
 
-/// Says which version of a Deployment serves, and which is being tried. A version is named by the
-/// hash of its template.
+/// Records which version of a Deployment is serving, and which is being rolled out. A version is
+/// identified by the hash of its template.
 ///
 ///                  a new template             the last step
-///     stable only ----------------> attempt ----------------> the previous version stands by
-///          ^                           | a gate fails, or abort               | its time is over
-///          +--- template put back -----+--------------------------------------+
+///     stable only ----------------> attempt ----------------> previous version on standby
+///          ^                           | a gate fails, or abort               | standby ends
+///          +--- template reverted -----+--------------------------------------+
 ///
-/// This is all the state that there is. It lies in a Rollout's status, and weights, sizes and Jobs
-/// follow from it.
+/// This is the complete state. It is stored in a Rollout's status, and weights, sizes and Jobs are
+/// derived from it.
 struct RolloutProgress: Hashable {
-  /// This version keeps all its pods, so that it can take all connections back at any moment.
+  /// The stable version. It keeps all its pods, so that it can serve all traffic again at any time.
   var stable: String
   var attempt: RolloutAttempt?
-  /// This version was stable before, and `undo` returns to it.
+  /// The previously stable version, to which `undo` returns.
   var previous: String?
-  /// The previous version keeps its pods until then.
+  /// The time until which the previous version keeps its pods.
   var standbyEnd: WallTime?
-  /// The Deployment still has this version's template, and is to get that of `desiredVersion` back.
+  /// The rolled-back version whose template the Deployment still has. It must be replaced with the
+  /// template of `desiredVersion`.
   var rolledBack: String?
-  /// The reason why the last attempt was taken back.
+  /// The reason why the last attempt was rolled back.
   var failure: String?
   /// The version of that attempt, which `retry` starts again.
   var failed: String?
@@ -35,7 +36,8 @@ struct RolloutProgress: Hashable {
     return percents
   }
 
-  /// Tells whether the stable version is alone, so that neither weights nor sizes are needed.
+  /// Returns whether only the stable version has pods, so that neither weights nor sizes are
+  /// needed.
   func isSteady(in workload: RolloutTarget) -> Bool {
     attempt == nil && rolledBack == nil && standbyEnd == nil
       && workload.sets.allSatisfy { $0.hash == stable || !$0.hasPods }
@@ -51,9 +53,9 @@ struct RolloutProgress: Hashable {
     return weights
   }
 
-  // MARK: - Moving on
+  // MARK: - Advancing
 
-  /// Follows the Deployment's template, the gates and the clock.
+  /// Updates the state from the Deployment's template, the gates and the time.
   mutating func advance(_ workload: RolloutTarget, now: WallTime) {
     if let version = failed, workload[version] == nil { failed = nil }
     if let end = standbyEnd, end <= now { standbyEnd = nil }
@@ -95,7 +97,7 @@ struct RolloutProgress: Hashable {
     (attempt, failure, failed) = (nil, nil, nil)
     guard version != stable, case .success(let strategy) = workload.strategy else { return }
     attempt = RolloutAttempt(candidate: version, strategy: strategy, startTime: now)
-    // The way back has to be quick, and a stable version that serves nobody needs no protection.
+    // A rollback must be fast, and a stable version without available pods needs no protection.
     let isOnStandby = version == previous && standbyEnd != nil
     if isOnStandby || workload[stable]?.available == 0 { attempt?.skipToEnd() }
   }

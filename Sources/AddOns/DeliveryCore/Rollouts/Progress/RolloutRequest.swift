@@ -2,7 +2,7 @@ public import JSON
 
 /// A user's request. It is stored in `status.request` until the controller has handled it.
 public enum RolloutRequest: String, Sendable {
-  /// Ends a pause, or acknowledges that the last attempt was taken back.
+  /// Ends a pause, or acknowledges that the last attempt was rolled back.
   case promote
   case promoteFully
   case abort

@@ -17,7 +17,7 @@ public struct RolloutSummary: Hashable, Sendable {
   /// Clients of other versions match this suffix of the status message, so it must not change.
   fileprivate static let promotionSuffix = "for keelson rollout promote"
 
-  /// Tells whether a summary's message is that of a pause which only a person ends.
+  /// Returns whether a status message describes a pause that needs manual promotion.
   public static func needsPromotion(_ message: String?) -> Bool {
     message?.hasSuffix(promotionSuffix) == true
   }
@@ -27,8 +27,8 @@ public struct RolloutSummary: Hashable, Sendable {
     self.message = message
   }
 
-  /// Reads a Rollout's status. Returns nil while the controller has not yet seen its request, its
-  /// spec, or this generation of its Deployment, and while it is putting a template back.
+  /// Reads a Rollout's status. Returns nil until the controller has observed its request, its spec
+  /// and this generation of its Deployment, and while the controller is reverting a template.
   public init?(of rollout: JSONValue, deploymentGeneration: Int64) {
     guard let status = rollout["status"], status["request"]?.string == nil, rollout.isObserved,
       status["workloadObservedGeneration"]?.int64 ?? 0 >= deploymentGeneration,

@@ -7,18 +7,18 @@ struct Gate: Hashable {
   let check: Check
   let initialDelay: Duration
   let interval: Duration
-  /// The gate has passed after so many good measurements.
+  /// The number of successful measurements that the gate needs to pass.
   let count: Int
-  /// The gate has failed after more bad measurements than these.
+  /// The maximum number of failed measurements. One more fails the gate.
   let failureLimit: Int
 
   enum Check: Hashable {
     case query(String, SuccessCondition)
-    /// A Job with this spec has to complete. It runs once.
+    /// Runs a Job with this spec once. The Job must complete.
     case job(JSONValue)
   }
 
-  /// Reads the gates of an analysis, which may have these other fields.
+  /// Reads the gates of an analysis. `others` lists the other fields that the analysis may have.
   static func all(in analysis: JSONField, beside others: [String] = [])
     throws(JSONFieldError) -> [Gate]
   {
@@ -64,7 +64,7 @@ struct Gate: Hashable {
 
 /// The names that a gate's query or Job may use between double braces.
 struct Placeholders {
-  /// These two are names of ReplicaSets, with which the names of their pods begin.
+  /// The ReplicaSet names, which are also the prefixes of their pods' names.
   var canary = ""
   var stable = ""
   var namespace = ""

@@ -17,7 +17,7 @@ extension JSONField {
 
   func text() throws(Failure) -> String { try read("a string") { $0 == "" ? nil : $0.string } }
 
-  /// A number without a unit counts seconds.
+  /// Reads a duration. A number without a unit is in seconds.
   func duration() throws(Failure) -> Duration? {
     guard isPresent else { return nil }
     let text = value.string ?? value.text()
@@ -29,6 +29,6 @@ extension JSONField {
 }
 
 extension JSONValue {
-  /// Only numbers of 32 bits count, so that no sum of them overflows.
+  /// The value if it fits in 32 bits, so that sums cannot overflow.
   var int: Int? { int64.flatMap(Int32.init(exactly:)).map(Int.init) }
 }

@@ -1,18 +1,19 @@
 import Base
 import JSON
 
-/// The steps by which a new version takes over. Blue-green and canary both come down to these.
+/// The steps by which a new version replaces the stable one. Both blue-green and canary strategies
+/// are converted to steps.
 ///
-/// The names of the fields that it is read from are those of Argo Rollouts.
+/// The field names are those of Argo Rollouts.
 struct Strategy: Hashable {
-  /// The last step always sets the weight 100.
+  /// The steps. The last one always sets the weight 100.
   private(set) var steps: [Step] = []
-  /// These gates are measured alongside the steps, from `backgroundStart` on.
+  /// The gates that are measured alongside the steps, from the step `backgroundStart` on.
   private(set) var background: [Gate] = []
   private(set) var backgroundStart = 0
-  /// This Service leads to the new version alone.
+  /// The Service that routes only to the new version.
   private(set) var previewService: String?
-  /// The former version keeps its pods for so long after the last step.
+  /// How long the previous version keeps its pods after the last step.
   private(set) var standby = Duration.seconds(30)
   /// The YAML or JSON that the strategy was read from.
   let text: String
@@ -21,14 +22,14 @@ struct Strategy: Hashable {
   enum Step: Hashable {
     /// The new version gets this percentage of new connections.
     case weight(Int)
-    /// A pause without a duration lasts until somebody promotes.
+    /// A pause without a duration lasts until the user promotes the rollout.
     case pause(Duration?)
     case analysis([Gate])
-    /// The background's gates must have passed, however short the steps before were.
+    /// Waits until the background gates have passed, even if the earlier steps were short.
     case awaitBackgroundGates
   }
 
-  /// A bare word stands for a strategy that waits for a person once.
+  /// The strategies that a bare name stands for. Each pauses once for manual promotion.
   private static let shorthands: [JSONValue: JSONValue] = [
     "blueGreen": ["blueGreen": ["autoPromotionEnabled": false]],
     "canary": ["canary": ["steps": [["setWeight": 10], ["pause": [:]]]]],

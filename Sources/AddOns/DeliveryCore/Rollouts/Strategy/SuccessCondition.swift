@@ -2,7 +2,7 @@ import Base
 import JSON
 import KubeClientCore
 
-/// A bound that every value of a query's result has to keep, such as `result < 0.05`.
+/// A bound that every value in a query's result must satisfy, such as `result < 0.05`.
 struct SuccessCondition: Hashable {
   private let comparison: Comparison
   private let bound: Double
@@ -28,7 +28,7 @@ struct SuccessCondition: Hashable {
     self.bound = bound
   }
 
-  /// Judges the answer to an instant query of Prometheus' API. Only numbers can pass.
+  /// Evaluates the response to a Prometheus instant query. Only numbers can pass.
   func evaluate(_ response: Result<Bytes, APIFailure>) -> Measurement {
     let data: JSONValue?
     do {

@@ -60,7 +60,8 @@ enum CanonicalSyntax {
     }
   }
 
-  /// An invalid value stays as it is, and is reported where it is read.
+  /// Applies a conversion at a path. An invalid value is left unchanged, and is reported where it
+  /// is read.
   private static func apply(
     _ convert: Conversion, to field: ComposeField, at path: ArraySlice<Substring>
   )

@@ -1,8 +1,8 @@
 import JSON
 
 extension ComposeField {
-  /// Lays a later file's value over this one (Compose specification, "Merge and override"). Both
-  /// are in the long syntax.
+  /// Merges a later file's value into this one (Compose specification, "Merge and override"). Both
+  /// must be in the long syntax.
   func merging(_ later: ComposeField) -> ComposeField {
     if later.replaces { return later }
     switch (content, later.content) {
@@ -19,14 +19,15 @@ extension ComposeField {
     }
   }
 
-  /// Returns the field without the members that `!reset` has emptied.
+  /// The field without the members that `!reset` has cleared.
   var withoutResets: ComposeField {
     guard isMapping else { return self }
     let remaining = members.filter { !($0.replaces && $0.isNull) }
     return with(content: .mapping(remaining.map(\.withoutResets)))
   }
 
-  /// Two mounts are the same if their targets are. Other elements must be equal.
+  /// The key that identifies a list element in a merge: the target of a mount, or else the entire
+  /// value.
   private var identity: JSONValue {
     name == "ports" ? json : (self["target"] ?? self["source"] ?? self).json
   }

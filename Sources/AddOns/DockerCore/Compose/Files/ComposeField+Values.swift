@@ -1,7 +1,7 @@
 import Base
 import JSON
 
-// Interpolation makes a text of any value, so numbers and booleans may come as texts.
+// Interpolation converts any value to a string, so numbers and booleans may be strings.
 extension ComposeField {
   public func text() throws(ComposeFinding) -> String {
     guard let scalar, !scalar.isNull else { throw expected("a string") }
@@ -31,7 +31,7 @@ extension ComposeField {
     return duration
   }
 
-  /// Rounds a duration up to whole seconds, which is how Kubernetes counts.
+  /// Reads a duration, rounded up to seconds as Kubernetes requires.
   public func seconds() throws(ComposeFinding) -> Int {
     Int((try duration().milliseconds + 999) / 1000)
   }
@@ -64,7 +64,7 @@ extension ComposeField {
     return mode
   }
 
-  /// A single value counts as a list of one.
+  /// Reads a list. A single value counts as a list with one element.
   public func list() throws(ComposeFinding) -> [ComposeField] {
     switch content {
     case .list(let elements): return elements

@@ -1,12 +1,14 @@
 public import JSON
 
-/// A value of a compose file that remembers where it was written, also after files are merged.
+/// A value in a Compose file, with its source location. The location is preserved when files are
+/// merged.
 public struct ComposeField: Sendable {
-  /// This is the key in the parent mapping. An element of a list has the name of the list.
+  /// The key in the parent mapping. A list element has the name of the list.
   public var name: String
   public let location: String
   var content: Content
-  /// The tags `!override` and `!reset` make a value replace an earlier one instead of joining it.
+  /// Whether the value replaces an earlier one instead of being merged with it, because of the tag
+  /// `!override` or `!reset`.
   var replaces = false
 
   enum Content: Sendable {
@@ -15,7 +17,7 @@ public struct ComposeField: Sendable {
     case mapping([ComposeField])
   }
 
-  /// `locate` returns the place of a path such as `[services][web][ports][0]`.
+  /// `locate` returns the source location of a path such as `[services][web][ports][0]`.
   init(_ value: JSONValue, name: String, path: String = "", locate: (String) -> String) {
     self.name = name
     location = locate(path)
@@ -46,7 +48,7 @@ public struct ComposeField: Sendable {
     }
   }
 
-  /// A member without a value counts as absent.
+  /// Accesses a member. A member with a null value counts as absent.
   public subscript(name: String) -> ComposeField? {
     get { members.first { $0.name == name && !$0.isNull } }
     set {
@@ -58,7 +60,7 @@ public struct ComposeField: Sendable {
     }
   }
 
-  /// Only a mapping has members.
+  /// The members of a mapping, or an empty array for other values.
   public var members: [ComposeField] {
     if case .mapping(let members) = content { members } else { [] }
   }
@@ -73,7 +75,7 @@ public struct ComposeField: Sendable {
 
   var isNull: Bool { scalar?.isNull == true }
 
-  /// Returns a field at the same place with another value.
+  /// Returns a field with the same name and location, and another value.
   public func with(_ value: JSONValue) -> ComposeField {
     with(content: ComposeField(value, name: name) { _ in location }.content)
   }
@@ -84,7 +86,7 @@ public struct ComposeField: Sendable {
     return field
   }
 
-  /// Replaces the member, if there is one, by what the closure makes of it.
+  /// Replaces the member, if it exists, with the result of `change`.
   mutating func edit(
     _ name: String, _ change: (ComposeField) throws(ComposeFinding) -> ComposeField
   ) throws(ComposeFinding) {

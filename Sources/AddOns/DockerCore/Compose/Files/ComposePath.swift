@@ -8,9 +8,9 @@ extension StringProtocol where SubSequence == Substring {
   }
 }
 
-/// Joins paths without asking the file system.
+/// Joins paths without accessing the file system.
 enum ComposePath {
-  /// Returns an absolute path without `.` and `..`. The folder must be absolute.
+  /// Returns an absolute path without `.` and `..`. `directory` must be absolute.
   static func resolve(_ path: String, in directory: String) -> String {
     var parts: [Substring] = []
     for part in (path.hasPrefix(bytes: "/") ? path : "\(directory)/\(path)").split(byte: "/") {

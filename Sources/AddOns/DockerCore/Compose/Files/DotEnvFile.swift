@@ -28,8 +28,8 @@ struct DotEnvFile {
     return Bytes(Array(lines.joined(separator: [UInt8(ascii: "\n")])))
   }
 
-  /// Returns the file's variables. A value may use `outer` ones, and else those of earlier lines.
-  /// A raw file has neither quotes nor interpolation.
+  /// Returns the file's variables. A value may reference the `outer` variables, or else those of
+  /// earlier lines. A raw file has neither quotes nor interpolation.
   mutating func entries(outer: inout Variables, isRaw: Bool = false) throws(ComposeFinding)
     -> [String: String]
   {
@@ -65,7 +65,8 @@ struct DotEnvFile {
     return String(key)
   }
 
-  /// Returns a value without its quotes and its comment, and with `$$` for each plain dollar.
+  /// Reads a value without its quotes and its comment, and escapes each literal dollar sign as
+  /// `$$`.
   private mutating func readTemplate(at location: String) throws(ComposeFinding) -> String {
     let start = rest.drop { $0 == " " || $0 == "\t" }
     guard let quote = start.first, "\"'".contains(quote) else {

@@ -10,7 +10,7 @@ extension LongSyntax {
     return mount
   }
 
-  /// Any other source is the name of a volume.
+  /// Returns whether a mount source is a path. Any other source is a volume name.
   static func isPath(_ source: String) -> Bool { source.first.map { "./~".contains($0) } ?? false }
 
   /// Reads `[SOURCE:]TARGET[:OPTIONS]`.

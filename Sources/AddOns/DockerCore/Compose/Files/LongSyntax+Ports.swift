@@ -3,7 +3,8 @@ import JSON
 import KubeClientCore
 
 extension LongSyntax {
-  /// Each port of a range becomes an entry of the pod, and a rule on its node.
+  /// The maximum size of a port range. Each port becomes an entry in the pod and a rule on its
+  /// node.
   private static let rangePortsMax = 2000
 
   /// Reads `[[ADDRESS:]PUBLISHED:]TARGET[/PROTOCOL]`, and returns an entry for each target port.

@@ -3,9 +3,9 @@ import JSON
 
 /// Rewrites a file so that each setting has one form, and each path is absolute.
 ///
-/// Merging and reading then need not know the short forms. A second rewrite changes nothing.
+/// Merging and reading then do not need to handle the short forms. The rewrite is idempotent.
 struct LongSyntax {
-  /// Relative paths start here.
+  /// The base directory of relative paths.
   let directory: String
   let home: String?
 
@@ -32,7 +32,8 @@ struct LongSyntax {
     return document
   }
 
-  /// Format 1 has its services at the top, declares no volumes, and names some keys differently.
+  /// Converts a file of format 1, which has its services at the top level, declares no volumes, and
+  /// names some keys differently.
   private static func upgraded(_ old: ComposeField) throws(ComposeFinding) -> ComposeField {
     var (document, services, volumes) = (old.with([:]), old, old.with([:]))
     for var service in old.members where service.isMapping {
@@ -40,7 +41,7 @@ struct LongSyntax {
       if let build = service["build"], let file = service["dockerfile"] {
         service["build"] = build.with(["context": build.json, "dockerfile": file.json])
       }
-      // Either of these takes the place of the other one in a service that is extended.
+      // In a service that uses `extends`, each of these keys replaces the other.
       for (key, other) in [("image", "build"), ("build", "image")] where service[other] == nil {
         guard var reset = service[key]?.with(.null) else { continue }
         reset.replaces = true
@@ -122,7 +123,8 @@ struct LongSyntax {
   func path(_ written: ComposeField) throws(ComposeFinding) -> ComposeField {
     var path = try written.text()
     if path.dropFirst().hasPrefix(":\\") { throw Self.driveLetterError(written) }
-    // Files from Windows say `.\site`. Elsewhere a backslash may be part of a name.
+    // Files from Windows use paths such as `.\site`. In other paths, a backslash may be part of a
+    // name.
     if [".\\", "..\\", "~\\"].contains(where: { path.hasPrefix($0) }) {
       path = path.replacing(bytes: "\\", with: "/")
     }
@@ -137,7 +139,7 @@ struct LongSyntax {
     written.error("Windows drive letters are not supported; use a path such as ./data")
   }
 
-  /// Makes a single value the only member of a mapping.
+  /// Wraps a single value in a mapping with the given key.
   static func wrapped(_ written: ComposeField, in key: String) -> ComposeField {
     written.isMapping ? written : written.with([key: written.json])
   }

@@ -2,7 +2,7 @@ import Base
 import JSON
 
 extension ProjectLoader {
-  /// A longer chain of `extends` or `include` is taken for a circle.
+  /// The maximum length of a chain of `extends` or `include`. A longer chain is treated as a cycle.
   private static let depthMax = 16
   private static let parsedMax = 2000
 
@@ -115,7 +115,7 @@ extension ProjectLoader {
     return service.with(content: merged.content)
   }
 
-  /// An included file is a project of its own, with its own directory and `.env`.
+  /// Loads an included file as a separate project, with its own directory and `.env`.
   private mutating func included(_ written: ComposeField, base: String, depth: Int)
     throws(ComposeFinding)
     -> ComposeField
@@ -136,7 +136,8 @@ extension ProjectLoader {
     return try merge(paths("path"), base: ownBase, depth: depth + 1)
   }
 
-  /// Fills in what the service takes from its `env_file`s, the caller's variables and its folder.
+  /// Completes a service with the values from its `env_file`s, the caller's environment and its
+  /// base directory.
   private mutating func completed(_ written: ComposeField, base: String) throws(ComposeFinding)
     -> ComposeField
   {
@@ -160,7 +161,7 @@ extension ProjectLoader {
     return service
   }
 
-  /// Gives each key without a value that of the caller's variable.
+  /// Sets each key that has no value to the caller's environment variable of that name.
   private func inheriting(_ mapping: ComposeField) -> ComposeField {
     let members = mapping.members.map { member in
       guard member.isNull, let value = variables.values[member.name] else { return member }

@@ -19,7 +19,8 @@ extension ProjectLoader {
 }
 
 extension ComposeField {
-  /// Adds a copy of a service for `compose run`, which runs once and has none of its host names.
+  /// Adds a copy of a service for `compose run`. The copy runs once and has none of the service's
+  /// host names.
   public mutating func addOneOff(named name: String, of service: String, keepsPorts: Bool)
     throws(ComposeFinding)
   {

@@ -2,18 +2,20 @@ public import Base
 import JSON
 import KubeClientCore
 
-/// Finds a project's files, and makes one document of them.
+/// Finds a project's files, and merges them into one document.
 ///
 /// Each file is parsed, interpolated and rewritten in the long syntax. Then its `extends` and
-/// `include` are resolved, and it is laid over the files before it.
+/// `include` are resolved, and it is merged into the earlier files.
 public struct ProjectLoader {
-  /// Without these, `COMPOSE_FILE` counts, and else the usual names here and in the folders above.
+  /// The Compose files. If empty, `COMPOSE_FILE` is used, or else the default names in the working
+  /// directory and its parents.
   public var files: [String] = []
-  /// These take the place of `.env`.
+  /// The files to read instead of `.env`.
   public var environmentFiles: [String] = []
   public var name: String?
   public var profiles: [String] = []
-  /// The project's relative paths start here, instead of in its first file's folder.
+  /// The base directory of the project's relative paths. The default is the directory of its first
+  /// file.
   public var projectDirectory: String?
 
   let directory: String
@@ -25,8 +27,8 @@ public struct ProjectLoader {
     "compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml",
   ]
 
-  /// `directory` is the working directory. `read` gets absolute paths, and returns nil if there is no
-  /// such file.
+  /// `directory` is the working directory. `read` receives absolute paths, and returns nil if the
+  /// file does not exist.
   public init(
     directory: String, environment: [String: String], read: @escaping (String) throws -> Bytes?
   ) {
@@ -147,7 +149,8 @@ public struct ProjectLoader {
     return nil
   }
 
-  /// Adds the variables of the files, or else of the folder's `.env`. Those that are set stay.
+  /// Adds the variables from the files, or else from the directory's `.env`. Variables that are
+  /// already set are not overwritten.
   mutating func loadVariables(from paths: [String], orIn searchPath: String) throws(ComposeFinding)
   {
     let outer = variables.values
@@ -176,7 +179,7 @@ public struct ProjectLoader {
     }
   }
 
-  /// A missing file is blamed on the field that names it.
+  /// Reads a file that must exist. If it is missing, the error points to `field`.
   func bytes(ofRequired path: String, for field: ComposeField? = nil) throws(ComposeFinding)
     -> Bytes
   {

@@ -4,11 +4,12 @@ import JSON
 /// Replaces `$NAME` and `${NAME:-default}` (Compose specification, "Interpolation").
 struct Variables {
   var values: [String: String]
-  /// These tell of variables that were used and not set.
+  /// The warnings about variables that were used but not set.
   var warnings: [ComposeFinding] = []
 
   private static let depthMax = 32
-  /// Variables that are made of each other could otherwise double in length on every line.
+  /// The maximum size of a value. Without it, variables that reference each other could double in
+  /// length on every line.
   private static let bytesMax = 1 << 20
 
   /// Interpolates all values within the field. Keys stay as they are.
@@ -23,7 +24,7 @@ struct Variables {
     }
   }
 
-  /// Returns the field whose interpolation gives this one.
+  /// Escapes a field, so that interpolating the result returns the original.
   static func escaping(_ field: ComposeField) -> ComposeField {
     switch field.content {
     case .scalar(let value):

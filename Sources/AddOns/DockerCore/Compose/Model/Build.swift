@@ -1,8 +1,8 @@
 import Base
 
-/// Says how a service's image is built.
+/// Specifies how a service's image is built.
 public struct Build: Hashable, Sendable {
-  /// This is an absolute path.
+  /// The absolute path of the build context.
   public let context: String
   public let dockerfile: String
   public let arguments: [String: String]

@@ -1,7 +1,7 @@
 import JSON
 import KubeClientCore
 
-/// A command that tells whether a container is healthy. The defaults are Docker's.
+/// A command that checks whether a container is healthy. The defaults are Docker's.
 public struct ComposeHealthCheck: Hashable, Sendable {
   let command: [String]
   public let intervalSeconds: Int

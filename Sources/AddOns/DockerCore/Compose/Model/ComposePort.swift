@@ -1,16 +1,16 @@
 import Base
 import JSON
 
-/// A port of a container, and where the host offers it.
+/// A container port, and the host port on which it is published.
 public struct ComposePort: Hashable, Sendable {
   public let target: Int
-  /// Nil leaves the choice to the cluster. Of a range this is the first port.
+  /// The host port, or the first port of a range. If nil, the cluster chooses one.
   public let published: Int?
-  /// Nil stands for all of the host's addresses.
+  /// The host address, or nil for all addresses.
   public let hostAddress: String?
-  /// This is `TCP`, `UDP` or `SCTP`.
+  /// `TCP`, `UDP` or `SCTP`.
   public let transport: String
-  /// Swarm knows the modes `ingress` and `host`.
+  /// The Swarm publish mode: `ingress` or `host`.
   public let mode: String?
 
   init(_ field: ComposeField) throws(ComposeFinding) {

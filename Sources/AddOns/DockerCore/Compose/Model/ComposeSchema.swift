@@ -1,18 +1,19 @@
 import Base
 import JSON
 
-/// The keys that a mapping may have, and what becomes of each. No key is dropped in silence.
+/// The keys that a mapping may have, and how each is handled. No key is dropped silently.
 public struct ComposeSchema: Sendable {
-  /// Keys are separated by spaces, here and below.
+  /// The supported keys. Here and in the other properties, keys are separated by spaces.
   private let supported: String
-  /// The service runs without these, and the user is told why.
+  /// The keys that are ignored with a warning, and the reason for each.
   private let ignored: [String: String]
-  /// The service would not work without these.
+  /// The keys that are rejected because the service would not work without them, and the reason for
+  /// each.
   private let rejected: [String: String]
-  /// These keys hold mappings, or lists of them. `*` stands for any key.
+  /// The schemas of keys that contain mappings, or lists of mappings. `*` matches any key.
   private let nested: [String: ComposeSchema]
 
-  /// Such mappings are the elements of a list.
+  /// Whether the mappings are the elements of a list.
   private let isListElement: Bool
 
   public init(

@@ -1,11 +1,11 @@
-/// Says that a service starts only after another one.
+/// A service that must start before the service that declares the dependency.
 public struct Dependency: Sendable {
   public let service: String
   let field: ComposeField
   public var condition = Condition.started
-  /// A dependency that is not required may be absent or fail.
+  /// If false, the other service may be absent or fail.
   public var isRequired = true
-  /// A link may give the other service a further name.
+  /// An additional name for the other service, from `links`.
   var alias: String?
   /// Whether a command that restarts or replaces the other service restarts this one too.
   var restarts = false

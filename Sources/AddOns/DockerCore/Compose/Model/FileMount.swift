@@ -3,7 +3,7 @@ public struct FileMount: Sendable {
   public var object: FileObject
   public let target: String
   public let isExternal: Bool
-  /// This is its entry under `secrets` or `configs` at the top of the file.
+  /// The entry in the top-level `secrets` or `configs`.
   public let definition: ComposeField
   let mode: Int
 
@@ -18,7 +18,7 @@ public struct FileMount: Sendable {
     target = ComposePath.resolve(
       try field["target"]?.text() ?? source, in: isSecret ? "/run/secrets" : "/")
     isExternal = try definition["external"]?.boolean() ?? false
-    // The file cannot be given to another owner, who must still be able to read it.
+    // The file's owner cannot be changed, so it must be readable by the requested owner.
     let hasOwner = field["uid"] != nil || field["gid"] != nil
     mode = (try field["mode"]?.fileMode() ?? 0o444) | (hasOwner ? 0o444 : 0)
   }
@@ -29,7 +29,7 @@ public struct FileObject: Hashable, Sendable {
   public let isSecret: Bool
   public let name: String
 
-  /// The file lies under this key of the object's data.
+  /// The data key that contains the file.
   public static let key = "content"
 
   public init(isSecret: Bool, name: String) {

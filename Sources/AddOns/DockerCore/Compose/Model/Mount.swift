@@ -2,7 +2,7 @@ import Base
 import JSON
 import KubeClientCore
 
-/// A folder or file that is mounted into a service's containers.
+/// A directory or file that is mounted into a service's containers.
 public struct Mount: Sendable {
   public var source: Source
   public let target: String
@@ -11,7 +11,7 @@ public struct Mount: Sendable {
   var propagation: String?
   /// The permissions of an entry of `devices`.
   var deviceAccess: String?
-  /// A new volume begins with what the image has at the target.
+  /// Whether a new volume is initialized with the image's files at the target path.
   var copiesImage = false
   /// The number of replicas whose directories in the volume already have the image's files.
   var seededReplicas = 0
@@ -20,7 +20,7 @@ public struct Mount: Sendable {
     case volume(ComposeVolume)
     case host(path: String, mustExist: Bool)
     case memory(bytesMax: Int?)
-    /// Each pod has an empty folder of its own.
+    /// An empty directory for each pod.
     case scratch
   }
 

@@ -2,7 +2,7 @@ import Base
 import JSON
 
 extension Project {
-  /// These name every key that is unknown, refused or without effect.
+  /// The findings for all keys that are unknown, unsupported or without effect.
   public var findings: [ComposeFinding] {
     var all = ComposeSchema.project.findings(in: document)
     all += ["volumes", "networks", "secrets", "configs"].flatMap(nameCollisions)
@@ -26,7 +26,8 @@ extension Project {
     return all.distinct(by: \.self)
   }
 
-  /// These name what a stack on several nodes can have, and a project on one host cannot.
+  /// The findings for settings that a multi-node stack supports, but a single-host project does
+  /// not.
   public var swarmOnlyFindings: [ComposeFinding] {
     let keys = ["mode", "placement", "update_config", "rollback_config", "endpoint_mode", "labels"]
     var all: [ComposeFinding] = []
@@ -54,7 +55,7 @@ extension Project {
     return all.distinct(by: \.self)
   }
 
-  /// These name what `up` does, and manifests alone do not.
+  /// The findings for behavior that `up` provides, but generated manifests do not.
   public var manifestFindings: [ComposeFinding] {
     services.flatMap { service in
       let field = service.field
@@ -71,7 +72,8 @@ extension Project {
     }
   }
 
-  /// Refuses the entries of a section that are distinct in Docker, but would be one object.
+  /// Returns errors for entries of a section that are distinct in Docker, but map to the same
+  /// Kubernetes object.
   private func nameCollisions(in section: String) -> [ComposeFinding] {
     var seen: [String: (key: String, dockerName: String)] = [:]
     return (document[section]?.members ?? []).compactMap { entry in

@@ -1,7 +1,7 @@
 public import JSON
 import KubeClientCore
 
-/// The services of a compose file that are to run, with all references between them checked.
+/// The selected services of a Compose file, with all references between them validated.
 public struct Project: Sendable {
   /// The name of the project's namespace.
   public let name: String
@@ -9,7 +9,7 @@ public struct Project: Sendable {
   public let writtenName: String
   /// The name that distinguishes this project from others that map to the same namespace.
   public var givenName: String
-  /// A service comes after those that it depends on.
+  /// The services, in dependency order.
   public var services: [Service] = []
   public let document: ComposeField
 
@@ -35,13 +35,13 @@ public struct Project: Sendable {
     for name in requested { try add(name, namedBy: document["services"] ?? document) }
   }
 
-  /// Reads a document that comes from no file. Findings name `source` as their place.
+  /// Reads a document that does not come from a file. Findings use `source` as their location.
   public init(json: JSONValue, source: String) throws(ComposeFinding) {
     let written = ComposeField(json, name: "the project") { _ in source }
     try self.init(LongSyntax(directory: "/", home: nil).document(written))
   }
 
-  /// This is one compose file that says the same of these services as all the files together.
+  /// A single Compose file that is equivalent to all the merged files for these services.
   public var file: JSONValue {
     var file = document
     if ObjectName.label(givenName) == name { file["name"] = document.with(.string(givenName)) }
@@ -58,7 +58,7 @@ public struct Project: Sendable {
 
   public func service(named name: String) -> Service? { services.first { $0.name == name } }
 
-  /// Returns the services that wait for no others than these.
+  /// Returns the services whose dependencies have all started.
   public func services(after started: Set<String>) -> [Service] {
     let outstanding = Set(services.map(\.name)).subtracting(started)
     return services.filter { outstanding.isDisjoint(with: $0.dependencies.map(\.service)) }
@@ -104,20 +104,22 @@ public struct Project: Sendable {
     return mounts
   }
 
-  /// Returns the names by which other services call this one, as they are written.
+  /// Returns the host names by which other services reach this service, as written.
   func hostNames(of service: Service) -> [String] {
     let links = services.flatMap(\.dependencies).filter { $0.service == service.name }
     return [service.name] + service.aliases + links.compactMap(\.alias)
   }
 
-  /// A name leads to one service: to that of this name, or else to the first that has the alias.
+  /// Returns the service that a host name resolves to: the service of that name, or else the first
+  /// one with that alias.
   func owner(ofHostName name: String) -> Service? {
     let label = ObjectName.service(forHost: name)
     return services.first { $0.objectName == label }
       ?? services.first { hostNames(of: $0).contains { ObjectName.service(forHost: $0) == label } }
   }
 
-  /// Returns whether the service runs to completion. Docker restarts nothing unless it is told to.
+  /// Returns whether the service runs to completion. By default, Docker does not restart
+  /// containers.
   public func isJob(_ service: Service) -> Bool {
     awaitsCompletion(of: service) || service.restart != .always && !service.keepsDeployment
   }

@@ -3,15 +3,15 @@ import JSON
 import KubeClientCore
 import Objects
 
-/// One service of a project: what runs, how often, and what it is given.
+/// One service of a project: its image, replica count and configuration.
 public struct Service: Sendable {
-  /// This is the service as it is written, with its lines.
+  /// The service as written, with source locations.
   public let field: ComposeField
-  /// A service that is built may have none until then.
+  /// The image. It may be nil until the service is built.
   public var image: String?
   public let build: Build?
   public var replicas: Int
-  /// This is nil where the file says nothing.
+  /// The restart policy, or nil if the file does not specify one.
   public var restart: Restart?
   public var ports: [ComposePort]
   public var exposed: [ComposePort] = []
@@ -45,7 +45,7 @@ public struct Service: Sendable {
 
   struct Network {
     let name: String
-    /// An internal network has no way out.
+    /// Whether the network has no external connectivity.
     var isInternal = false
     /// Whether other projects can be members of the network.
     var isExternal = false
@@ -56,7 +56,7 @@ public struct Service: Sendable {
   public var name: String { field.name }
   public var objectName: String { ObjectName.label(name) }
   static let oneOffKey = "x-keelson-one-off"
-  /// The service of which `compose run` has made this copy.
+  /// The name of the original service, if this is a copy for `compose run`.
   public var original: String? { field[Self.oneOffKey]?.json.string }
   public var isAlwaysBuilt: Bool { field["pull_policy"]?.json == "build" }
 
@@ -77,7 +77,7 @@ public struct Service: Sendable {
   /// Whether the namespace must have the label `ComposeMetadata.sharing`.
   var needsSharing: Bool { !namespaces.owners.isEmpty || addresses?.annotations.isEmpty == false }
 
-  /// A failed run is repeated this often, or without end if this is nil.
+  /// The number of retries after a failed run, or nil for no limit.
   var retries: Int? {
     switch restart {
     case .never, nil: 0

@@ -3,12 +3,13 @@ import JSON
 import KubeClientCore
 import Objects
 
-/// The keys of a service that map straight to fields of its pod, and concern no other object.
+/// The keys of a service that map directly to fields of its pod, and involve no other object.
 struct ServicePodSettings {
   private(set) var pod = JSONObject()
   private(set) var container = JSONObject()
   private(set) var annotations: [String: String] = [:]
-  /// An address may be `host-gateway`, which is known only with the node.
+  /// The extra hosts. An address may be `host-gateway`, which is resolved only when the node is
+  /// known.
   private(set) var hosts: [(name: String, address: String)] = []
   private(set) var findings: [ComposeFinding] = []
 
@@ -52,7 +53,7 @@ struct ServicePodSettings {
       memory: limitFields?["memory"] ?? service["mem_limit"])
     var requests = try amounts(
       cores: reservations?["cpus"], memory: reservations?["memory"] ?? service["mem_reservation"])
-    // Kubernetes would reserve the whole limit, and Docker reserves nothing.
+    // Kubernetes would request the full limit by default, but Docker reserves nothing.
     for limit in limits.members { requests[limit.name] = requests[limit.name] ?? "0" }
     container["resources"] = .omittingEmpty([
       "limits": .object(limits), "requests": .object(requests),
@@ -110,7 +111,7 @@ struct ServicePodSettings {
     context["capabilities"] = .omittingEmpty([
       "add": try capabilities("cap_add"), "drop": try capabilities("cap_drop"),
     ])
-    // Docker filters system calls unless it is told not to.
+    // Docker filters system calls by default.
     context["seccompProfile"] = ["type": "RuntimeDefault"]
     for option in try service["security_opt"]?.list() ?? [] {
       switch try option.text().replacing(bytes: "=", with: ":").cut(at: ":") {
@@ -134,7 +135,8 @@ struct ServicePodSettings {
     ])
   }
 
-  /// Kubernetes takes only numbers. Names are left to the node, which has the image's accounts.
+  /// Kubernetes accepts only numeric IDs. Names are resolved by the node, which has the image's
+  /// accounts.
   private mutating func user(_ written: String) -> JSONObject {
     var context = JSONObject()
     for (key, part) in zip(["runAsUser", "runAsGroup"], written.split(byte: ":")) {

@@ -16,7 +16,7 @@ struct StaticAddresses {
   private static let keys = ["ipv4_address", "ipv6_address"]
 
   init(of service: ComposeField, on networks: [String], in document: ComposeField) {
-    // A container of `compose run` must not take the address of its service.
+    // A `compose run` container must not use the address of its service.
     let services = (document["services"]?.members ?? []).filter { $0[Service.oneOffKey] == nil }
     for network in networks {
       var subnets: [IPRange: IPAddress] = [:]

@@ -1,9 +1,9 @@
-/// The labels and annotations by which a project's objects are found again.
+/// The labels and annotations that identify a project's objects.
 public enum ComposeMetadata {
-  /// Every object of a project has this label.
+  /// The label on every object of a project.
   public static let project = "compose.keelson.dev/project"
   public static let service = "compose.keelson.dev/service"
-  /// This label of a workload and its pods changes whenever the pods must be replaced.
+  /// The label of a workload and its pods that changes whenever the pods must be replaced.
   static let version = "compose.keelson.dev/version"
   /// The annotation with the project's name as written. Different names can map to one namespace.
   static let projectName = "compose.keelson.dev/project-name"
@@ -41,9 +41,9 @@ public enum ComposeMetadata {
   static let anonymous = "compose.keelson.dev/anonymous"
   /// The annotation of a claim that has a directory for each replica.
   static let replicaDirectories = "compose.keelson.dev/replica-directories"
-  /// A claim gets this annotation once an image's files were offered to it.
+  /// The annotation of a claim that has been initialized from an image's files.
   public static let seeded = "compose.keelson.dev/seeded"
-  /// This annotation of a pod is a digest of its secrets and configs.
+  /// The annotation of a pod with a digest of its secrets and configs.
   static let files = "compose.keelson.dev/files"
 
   /// The label of the members of a network that several projects can use.

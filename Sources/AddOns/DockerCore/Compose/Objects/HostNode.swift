@@ -1,7 +1,7 @@
 import Base
 public import JSON
 
-/// The node that stands in for Docker's one host.
+/// The node that acts as Docker's single host.
 public struct HostNode: Hashable, Sendable {
   public let name: String
   public let address: String?

@@ -1,7 +1,7 @@
 public import JSON
 import KubeClientCore
 
-// An absent value is written as null, and `omittingEmpty` leaves it out.
+// Absent values are written as null, and `omittingEmpty` omits them.
 extension JSONValue {
   public static func flag(_ isSet: Bool?) -> JSONValue { isSet == true ? true : .null }
 
@@ -29,8 +29,8 @@ extension JSONValue {
 }
 
 extension JSONValue {
-  /// Returns a copy of a service's pod spec that exits at once. It has the service's settings, so
-  /// that admission treats both alike, but none of its mounts, ports or resource requests.
+  /// Returns a copy of a service's pod spec that exits immediately. It has the service's settings,
+  /// so that admission treats both alike, but none of its mounts, ports or resource requests.
   func helperPodSpec(container changes: JSONValue) -> JSONValue {
     let container = (at("containers")[0] ?? [:]).merging([
       "command": ["true"], "args": .null, "ports": .null, "volumeMounts": .null,
@@ -43,7 +43,7 @@ extension JSONValue {
     ])
   }
 
-  /// The object name of the service that this object is removed with.
+  /// The object name of the service that owns this object. They are removed together.
   var owningService: String? {
     label(ComposeMetadata.service) ?? label(ComposeMetadata.placeholder)
   }

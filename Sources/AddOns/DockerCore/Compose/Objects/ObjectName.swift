@@ -1,6 +1,6 @@
 import Base
 
-/// Turns the names of a compose file into those that Kubernetes takes.
+/// Converts names in a Compose file to valid Kubernetes names.
 public enum ObjectName {
   /// Returns a DNS label (RFC 1035): `My_db` becomes `my-db`.
   public static func label(_ name: String) -> String {
@@ -19,7 +19,7 @@ public enum ObjectName {
     return label(encoded) == encoded && plain.first != "-" ? encoded : nil
   }
 
-  /// Returns up to eight hexadecimal digits that tell texts apart.
+  /// Returns a checksum of up to eight hexadecimal digits.
   public static func digest(_ text: String) -> String {
     String(CRC32C.checksum(Bytes(text)), radix: 16)
   }

@@ -4,8 +4,8 @@ import KubeClientCore
 import Objects
 
 extension Translation {
-  /// Returns a Service for the service's name and for each alias. They are headless, so that a
-  /// name leads to the pods themselves and every port answers, as with Docker.
+  /// Returns a Service for the service's name and for each alias. They are headless, so that a name
+  /// resolves to the pods themselves and every port is reachable, as in Docker.
   public func nameServices(of service: Service) -> [JSONValue] {
     let aliases = project.hostNames(of: service).filter {
       project.owner(ofHostName: $0)?.name == service.name
@@ -38,7 +38,7 @@ extension Translation {
     }
   }
 
-  /// Returns a Service with a node port for each port that names none of the host.
+  /// Returns a Service with a node port for each port that specifies no host port.
   func portService(of service: Service) -> JSONValue? {
     let ports = service.ports.filter { $0.published == nil }.map { port -> JSONValue in
       [
@@ -75,8 +75,9 @@ extension Translation {
     return [own, members(ComposeMetadata.sharedNetwork(name), in: [:])] + ofProjects
   }
 
-  /// Returns the policy that admits only pods of the service's networks, and anybody to its
-  /// published ports. No policy applies to the pod's own host, so a loopback port needs no rule.
+  /// Returns the policy that allows traffic only from pods on the service's networks, and from
+  /// anywhere to its published ports. Policies do not apply to the pod's own host, so a loopback
+  /// port needs no rule.
   public func policy(of service: Service) -> JSONValue {
     let peers = service.networks.flatMap(peers)
     let published = service.ports.filter { !$0.isOnLoopback }.map { port -> JSONValue in

@@ -24,7 +24,7 @@ extension Translation {
       "nodeSelector": nodeSelector,
       // Variables such as DB_PORT=tcp://... would confuse programs that were written for Docker.
       "enableServiceLinks": false,
-      // The token would lie in /run/secrets, among the service's own.
+      // The token would be mounted in /run/secrets, among the service's own secrets.
       "automountServiceAccountToken": false,
     ]
     return [
@@ -65,8 +65,8 @@ extension Translation {
     return service.isIndexed ? "apps.kubernetes.io/pod-index" : nil
   }
 
-  /// Returns the workload with the settings that `exec`, `run` and `stopRecord` need. They are not part
-  /// of its version, so that they do not replace the containers of an earlier release.
+  /// Returns the workload with the settings that `exec`, `run` and `stopRecord` need. They are not
+  /// part of its version, so that they do not replace the containers of an earlier release.
   public func controllableWorkload(of service: Service, filesName: String) -> JSONValue {
     let workload = workload(of: service)
     let container = workload.at("spec", "template", "spec", "containers")[0] ?? [:]
@@ -99,7 +99,7 @@ extension Translation {
     return .array(variables.elements + [index])
   }
 
-  /// Keeps Kubernetes from expanding `$(NAME)` and from halving `$$`.
+  /// Escapes a string so that Kubernetes does not expand `$(NAME)` or reduce `$$` to `$`.
   static func literal(_ text: String) -> String {
     text.contains(bytes: "$(") || text.contains(bytes: "$$")
       ? text.replacing(bytes: "$", with: "$$") : text
@@ -119,7 +119,8 @@ extension Translation {
     return .array(ports)
   }
 
-  /// Docker does not restart an unhealthy container, so the check is no liveness probe.
+  /// Returns a readiness probe. It is not a liveness probe, because Docker does not restart
+  /// unhealthy containers.
   private func probe(_ check: ComposeHealthCheck) -> JSONValue {
     [
       "exec": ["command": .texts(check.command)], "periodSeconds": .integer(check.intervalSeconds),

@@ -26,7 +26,7 @@ extension Translation {
     }
   }
 
-  /// These are the Secrets and ConfigMaps whose contents are known.
+  /// The Secrets and ConfigMaps whose contents are known.
   public var fileObjects: [JSONValue] {
     files.sorted { ($0.key.kind, $0.key.name) < ($1.key.kind, $1.key.name) }.map { file, bytes in
       let text = file.isSecret ? nil : bytes.utf8
@@ -40,7 +40,8 @@ extension Translation {
   /// Returns a pod that copies the image's files at the mounts' targets into their volumes, where
   /// these are empty. Docker does that, and Kubernetes does not.
   ///
-  /// An init container would keep an image without a shell from ever starting.
+  /// It is a separate pod, because an init container would prevent an image without a shell from
+  /// ever starting.
   public func seedPod(of service: Service, for mounts: [Mount]) -> JSONValue {
     let script = """
       while [ $# -gt 0 ]; do
@@ -58,7 +59,7 @@ extension Translation {
       let replicas = service.isIndexed(mount) ? mount.seededReplicas..<service.replicas : 0..<1
       let directories = volume.hasReplicaDirectories ? replicas.map { "\(root)/\($0)" } : [root]
       pairs += directories.flatMap { [Self.literal(mount.target), $0] }
-      // This pod mounts the whole claim.
+      // This pod mounts the entire claim.
       volume.hasReplicaDirectories = false
       seeder.mounts.append(Mount(source: .volume(volume), target: root))
     }

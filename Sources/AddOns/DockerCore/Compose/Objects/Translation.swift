@@ -2,18 +2,19 @@ public import Base
 public import JSON
 import KubeClientCore
 
-/// Makes the Kubernetes objects of a project.
+/// Translates a project into Kubernetes objects.
 public struct Translation: Sendable {
   public var project: Project
   public var namespace: String
-  /// These are the contents of secrets and configs.
+  /// The contents of secrets and configs.
   public var files: [FileObject: Bytes] = [:]
-  /// All pods go to this node, which has the files of bind mounts and gets the published ports.
+  /// The node for all pods. It has the files of bind mounts and publishes the ports.
   public var node: HostNode?
   public var volumeSize = "10Gi"
   /// Whether new local volumes can grow beyond that size, as Docker's do.
   public var hasUnlimitedVolumes = false
-  /// A volume is made where its seeding pod runs, and this pod affinity says where that may be.
+  /// The affinity of the pods that initialize volumes. A volume is created on the node where that
+  /// pod runs.
   public var seedAffinity = JSONValue.null
 
   public init(_ project: Project) {
@@ -21,7 +22,7 @@ public struct Translation: Sendable {
     namespace = project.name
   }
 
-  /// These are all objects, in an order in which they can be applied.
+  /// All objects, in an order in which they can be applied.
   public var objects: [JSONValue] {
     [namespaceObject] + claims + supportingObjects + project.services.map(workload)
   }
@@ -33,7 +34,7 @@ public struct Translation: Sendable {
       .object(["metadata": ["labels": .dictionary(labels)]])
   }
 
-  /// These must be there before the first pod starts.
+  /// The objects that must exist before the first pod starts.
   public var supportingObjects: [JSONValue] {
     let network = project.services.flatMap {
       nameServices(of: $0) + [portService(of: $0)].compactMap(\.self) + [policy(of: $0)]
@@ -43,7 +44,7 @@ public struct Translation: Sendable {
       + project.services.flatMap { containerServices(of: $0, except: usedNames) }
   }
 
-  /// These labels select the service's pods.
+  /// Returns the labels that select the service's pods.
   public func labels(of service: Service) -> [String: String] {
     [ComposeMetadata.project: project.name, ComposeMetadata.service: service.objectName]
   }
@@ -89,7 +90,7 @@ public struct Translation: Sendable {
     let spec: JSONValue = [
       "replicas": .integer(service.replicas),
       "selector": ["matchLabels": .dictionary(labels(of: service))],
-      // The old container must let go of its ports and its data first.
+      // The old container must release its ports and its data first.
       "strategy": ["type": "Recreate"], "template": template,
     ]
     guard service.isIndexed else { return spec }
@@ -100,7 +101,8 @@ public struct Translation: Sendable {
   }
 
   private func jobSpec(of service: Service, _ template: JSONValue) -> JSONValue {
-    // Counted retries get a pod each: a Job that gives up deletes a restarting pod and its log.
+    // Each counted retry gets its own pod, because a failed Job deletes a restarting pod and its
+    // log.
     let restarts: JSONValue = [
       "spec": ["restartPolicy": service.retries == nil ? "OnFailure" : "Never"]
     ]
@@ -110,7 +112,7 @@ public struct Translation: Sendable {
       "template": JSONMergePatch.apply(restarts, to: template),
     ]
     guard service.replicas > 1 else { return spec }
-    // One replica's failure must not end the others.
+    // One replica's failure must not stop the others.
     return spec.merging([
       "completionMode": "Indexed", "backoffLimit": .integer(Int32.max),
       "backoffLimitPerIndex": .integer(service.retries),

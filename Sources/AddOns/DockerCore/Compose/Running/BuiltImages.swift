@@ -1,7 +1,7 @@
 public import JSON
 public import KubeClientCore
 
-/// The images that were built for a project. A ConfigMap keeps them from one command to the next.
+/// The images that were built for a project. They are stored in a ConfigMap between commands.
 public struct BuiltImages: Sendable {
   private var references: JSONObject
 
@@ -13,7 +13,7 @@ public struct BuiltImages: Sendable {
     references = stored?["data"]?.object ?? JSONObject()
   }
 
-  /// A build is known by its settings, and not by the files of its context.
+  /// The image of a build. A build is identified by its settings, not by the files of its context.
   public subscript(build: Build) -> String? {
     get { references[Self.key(build)]?.string }
     set { references[Self.key(build)] = newValue.map(JSONValue.string) }
@@ -26,7 +26,7 @@ public struct BuiltImages: Sendable {
     ])
   }
 
-  /// Gives the built images to their services, and to others that name the same `image`.
+  /// Assigns the built images to their services, and to other services with the same `image`.
   public func assign(to project: inout Project) {
     // The service that builds an image need not be among those that the command selects.
     let unselected = (project.document["services"]?.members ?? [])

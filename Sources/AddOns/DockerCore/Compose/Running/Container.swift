@@ -10,7 +10,7 @@ public struct Container: Hashable, Sendable {
   public let node: String
   public let state: State
   public let restarts: Int
-  /// The pod has ended, and its container will not be started again.
+  /// Whether the pod has terminated, so that its container will not start again.
   public let isFinished: Bool
   public let isTerminating: Bool
   let version: String?
@@ -26,7 +26,7 @@ public struct Container: Hashable, Sendable {
 
   public enum State: Hashable, Sendable {
     case waiting(reason: String)
-    /// The container will not start unless somebody acts.
+    /// The container will not start without user action.
     case stuck(reason: String)
     case running(isReady: Bool)
     case exited(code: Int)

@@ -47,7 +47,8 @@ public struct Goal: Sendable {
     }
   }
 
-  /// The number of failed checks that make a container unhealthy, and the least time for them.
+  /// The number of failed checks that make a container unhealthy, and the minimum time that they
+  /// take.
   public var failureLimit: (count: Int64, time: Duration)? {
     let probe = workload.at("spec", "template", "spec", "containers")[0]?["readinessProbe"]
     func setting(_ name: String) -> Int64 { max(1, probe?[name]?.int64 ?? 1) }
@@ -97,7 +98,7 @@ public struct Goal: Sendable {
 
   private func meets(_ container: Container) -> Bool {
     switch condition {
-    // A Deployment keeps the pods that a node shutdown has ended.
+    // A Deployment retains the pods that a node shutdown has terminated.
     case .started:
       container.hasRun && !container.isSuspended
         && !(container.isFinished && workload["spec"]?["replicas"] != nil)

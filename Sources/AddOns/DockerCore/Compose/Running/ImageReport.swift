@@ -47,6 +47,6 @@ public struct ImageReport: Sendable {
 }
 
 extension JSONValue {
-  /// Parses an annotation. It reads as null if it is absent, or if someone has made it invalid.
+  /// Parses a JSON annotation. The result is null if the annotation is absent or invalid.
   init(annotation text: String?) { self = (try? JSONValue(parsing: Bytes(text ?? ""))) ?? .null }
 }

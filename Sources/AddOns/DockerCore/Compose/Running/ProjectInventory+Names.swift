@@ -13,7 +13,8 @@ extension ProjectInventory {
       }.min()
   }
 
-  /// Refuses the volumes and services whose objects exist under another name as written.
+  /// Returns errors for volumes and services whose objects already exist under a different original
+  /// name.
   public func nameConflicts(with translation: Translation) -> [ComposeFinding] {
     var desired: [(name: String, place: String, address: ObjectAddress)] = []
     for volume in translation.volumes where !volume.isExternal {

@@ -2,7 +2,7 @@ public import JSON
 public import KubeClientCore
 public import Objects
 
-/// The objects in a project's namespace, and what `up` and `down` must do about them.
+/// The objects in a project's namespace, from which `up` and `down` determine their changes.
 public struct ProjectInventory: Sendable {
   let project: String
   private(set) var objects: [ObjectAddress: JSONValue] = [:]
@@ -23,7 +23,7 @@ public struct ProjectInventory: Sendable {
     self.project = project
   }
 
-  /// The collections to list, in the order in which `add` needs them.
+  /// The collections to list, in the order in which they must be passed to `add`.
   public var collections: [ObjectAddress] {
     Self.kinds.map { ObjectAddress($0, $1, namespace: project, name: "") }
   }
@@ -64,7 +64,8 @@ public struct ProjectInventory: Sendable {
     ObjectAddress(of: object).map(objects.keys.contains) ?? false
   }
 
-  /// Names the objects of others that are in the way, and the external ones that are missing.
+  /// Returns errors for conflicting objects that the project does not own, and for missing external
+  /// objects.
   public func preflightErrors(to translation: Translation) -> [ComposeFinding] {
     var findings = nameConflicts(with: translation)
     for address in translation.objects.compactMap(ObjectAddress.init(of:)) {
@@ -95,8 +96,8 @@ public struct ProjectInventory: Sendable {
     return findings
   }
 
-  /// Returns the objects to delete before the services start: those that are no longer wanted, Jobs
-  /// that have changed or ended, stuck workloads, and the helper pods of an interrupted run.
+  /// Returns the objects to delete before the services start: objects that are no longer needed,
+  /// changed or finished Jobs, stuck workloads, and the helper pods of an interrupted run.
   public func stale(for translation: Translation, recreating: Bool) -> [ObjectAddress] {
     let services = Set(translation.project.services.map(\.objectName))
     let pods = objects.filter { $0.key.kind == "Pod" }.map { Container(pod: $0.value) }
@@ -139,7 +140,7 @@ public struct ProjectInventory: Sendable {
     return owned { _, found in found.owningService.map { !known.contains($0) } ?? false }
   }
 
-  /// Returns the service's mounts whose volumes have yet to be offered the image's files.
+  /// Returns the service's mounts whose volumes have not been initialized from the image yet.
   public func unseededMounts(of service: Service) -> [Mount] {
     let mounts = service.mounts.compactMap { mount -> Mount? in
       guard mount.copiesImage, let volume = mount.volume else { return nil }
@@ -161,7 +162,8 @@ public struct ProjectInventory: Sendable {
     ObjectAddress("v1", Self.claimKind, namespace: project, name: volume.claimName)
   }
 
-  /// The pods of a workload are left out, since they go with it.
+  /// Returns the project's objects that satisfy `predicate`, excluding the pods of workloads, which
+  /// are deleted with their owner.
   func owned(where predicate: (ObjectAddress, JSONValue) -> Bool) -> [ObjectAddress] {
     let chosen = objects.filter { address, found in
       found.label(ComposeMetadata.project) == project

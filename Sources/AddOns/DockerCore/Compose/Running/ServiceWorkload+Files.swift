@@ -48,7 +48,7 @@ extension ServiceWorkload {
     ObjectAddress("v1", "Pod", namespace: address.namespace, name: address.name + "-stopped")
   }
 
-  /// That pod, if there are files to keep.
+  /// The placeholder pod, or nil if there are no files to keep.
   public var placeholder: JSONValue? {
     guard let filesName else { return .none }
     let labels = [
@@ -69,8 +69,8 @@ extension ServiceWorkload {
     ])
   }
 
-  /// That pod with a copy of the workload, which stands for the stopped service once the workload
-  /// is deleted. Only the workload records which configuration the files belong to.
+  /// The placeholder pod with a copy of the workload, which represents the stopped service after
+  /// the workload is deleted. Only the workload records which configuration the files belong to.
   public var placeholderWithCopy: JSONValue? {
     let copy = manifest.merging(stopWrite(after: containers + stoppedContainers).body)
     return placeholder?.merging([

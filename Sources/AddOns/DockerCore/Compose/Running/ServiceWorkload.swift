@@ -152,7 +152,8 @@ public struct ServiceWorkload: Sendable {
     ])
   }
 
-  /// Returns the patch that leads to `desired` and keeps the pods, or nil if they must be replaced.
+  /// Returns the patch that updates the workload to `desired` without replacing its pods, or nil if
+  /// they must be replaced.
   public func update(to desired: JSONValue) -> APIWrite? {
     let (old, new) = (
       object.at("spec", "template", "spec", "containers")[0],
@@ -194,7 +195,7 @@ public struct ServiceWorkload: Sendable {
     let earlier = Set(before.flatMap(runs))
     var restarted: Set<Substring> = []
     return Array(inStartOrder(after).joined()).filter { workload in
-      // The end of a joined PID namespace kills the container.
+      // A container is killed when the PID namespace that it has joined is destroyed.
       let wasKilled = workload.containers.contains {
         $0.exitCode == 137 && earlier.contains("\($0.pod) \($0.restarts)")
       }

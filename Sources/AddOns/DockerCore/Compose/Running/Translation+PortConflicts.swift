@@ -1,7 +1,8 @@
 public import JSON
 
 extension Translation {
-  /// Names the published ports that a pod of another namespace holds. `pods` are those of the node.
+  /// Returns errors for the published ports that a pod in another namespace uses. `pods` are the
+  /// node's pods.
   public func portConflicts(with pods: [JSONValue]) -> [ComposeFinding] {
     var findings: [ComposeFinding] = []
     for pod in pods where !Container(pod: pod).isFinished {

@@ -3,14 +3,15 @@ public import KubeClientCore
 
 /// Publishes ports on every node.
 ///
-/// A port in the range of node ports, or without a number, becomes a node port. Any other belongs
+/// A port in the node port range, or without a number, becomes a node port. Any other port belongs
 /// to a Service whose external IPs are the nodes' addresses.
 public struct RoutingMesh {
   private let state: SwarmState
 
   private static let nodePorts = 30000...32767
 
-  /// The mesh would take the traffic of these ports from the hosts' own servers.
+  /// The ports that cannot be published, because the mesh would divert traffic from the hosts' own
+  /// servers.
   private static let reserved: [String: [Int]] = [
     "TCP": [22, 2379, 2380, 2381, 6443, 6444, 10250, 12379, 12381, 22379, 22381, 29379, 29381],
     "UDP": [6444, 8472],
@@ -24,7 +25,8 @@ public struct RoutingMesh {
     .texts(state.nodes.flatMap(\.ipAddresses).distinct(by: \.self))
   }
 
-  /// These writes bring the published ports to nodes that have joined, and off those that left.
+  /// The writes that add the published ports to nodes that have joined, and remove them from nodes
+  /// that have left.
   public var repairWrites: [APIWrite] {
     state.networkServices.compactMap { service in
       let current = service[at: "spec.externalIPs"]
@@ -75,7 +77,7 @@ public struct RoutingMesh {
 }
 
 extension ComposePort {
-  /// Returns the entry of a Service that leads from `number` to this port's target.
+  /// Returns the Service port entry that forwards `number` to this port's target.
   func serviceEntry(at number: Int, isNodePort: Bool = false) -> JSONValue {
     .omittingEmpty([
       "name": .string("\(transport.lowercased())-\(number)"), "protocol": .string(transport),

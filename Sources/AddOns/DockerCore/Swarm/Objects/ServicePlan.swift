@@ -1,23 +1,24 @@
 public import JSON
 public import KubeClientCore
 
-/// The objects that make a service what its spec asks: those of `Translation`, with Swarm's
-/// placement, rolling updates and routing mesh laid over them.
+/// The objects that implement a service's spec: those of `Translation`, extended with Swarm's
+/// placement, rolling updates and routing mesh.
 public struct ServicePlan: Sendable {
   public private(set) var spec: SwarmServiceSpec
   public let existing: SwarmService?
   public let isRollback: Bool
   public private(set) var translation: Translation
-  /// These are deleted first.
+  /// The objects to delete first.
   public private(set) var obsolete: [ObjectAddress] = []
-  /// These must be there before the first pod starts.
+  /// The objects that must exist before the first pod starts.
   public private(set) var supportingObjects: [JSONValue]
   public private(set) var workload: JSONValue = .null
 
   private let deploy: DeploySettings
   private var service: Service { translation.project.services[0] }
 
-  /// An update has failed if no further task gets ready for so long, beside its own delays.
+  /// An update fails if no further task becomes ready within this time, in addition to its
+  /// configured delays.
   private static let progressSeconds = 300
 
   public init(_ desired: SwarmServiceSpec, in state: SwarmState, isRollback: Bool = false) throws {
@@ -31,14 +32,14 @@ public struct ServicePlan: Sendable {
       }
       guard old.isGlobal == desired.isGlobal else { throw SwarmError.modeChange(service: old.name) }
       if desired.replicas.isNull, !old.isGlobal { spec.replicas = old.replicas }
-      // A stack file knows nothing of `--force`, and must not replace the tasks once more.
+      // A stack file does not record `--force`, and must not cause the tasks to be replaced again.
       if !isRollback { spec.forcedCount = max(desired.forcedCount, old.forcedCount) }
     }
     supportingObjects = try spec.chooseCopies(in: state)
     translation = Translation(try spec.project())
     deploy = try DeploySettings(translation.project.services[0])
     if !spec.isGlobal { spec.replicas = .integer(service.replicas) }
-    // Tasks can wait for a node, but new volumes are filled before the command ends.
+    // Tasks can wait for a node, but new volumes must be initialized before the command exits.
     if existing == nil, service.replicas > 0, !translation.claims.isEmpty,
       !deploy.placement.isPossible(among: state.nodes)
     {
@@ -51,7 +52,7 @@ public struct ServicePlan: Sendable {
     ]
   }
 
-  /// This tells whether tasks that exist are replaced.
+  /// Whether existing tasks are replaced.
   public var isUpdate: Bool {
     existing.map { SwarmService.version(of: $0.object) != SwarmService.version(of: workload) }
       ?? false
@@ -79,7 +80,7 @@ public struct ServicePlan: Sendable {
     let ports = (service.ports + service.exposed).map { $0.serviceEntry(at: $0.target) }
     return translation.nameServices(of: service).map { headless in
       var object = headless
-      // Swarm leads only to healthy tasks.
+      // Swarm routes only to healthy tasks.
       object[at: "spec.publishNotReadyAddresses"] = .null
       if deploy.hasVirtualIP {
         object[at: "spec.clusterIP"] = .null
@@ -107,7 +108,7 @@ public struct ServicePlan: Sendable {
       }
     }
     workload = spec.workload.object(["metadata": metadata, "spec": fields]).withManagedLabel
-    // Deploying the same file twice must not lose the way back.
+    // Deploying the same file twice must not lose the spec to roll back to.
     let previous = existing?.spec == spec ? existing?.previous : existing?.spec
     workload.record = [
       "spec": spec.record, "previous": previous?.record ?? .null, "isRollback": .bool(isRollback),
@@ -126,7 +127,8 @@ public struct ServicePlan: Sendable {
     return template
   }
 
-  /// Unlike Docker on one host, Swarm pulls `latest` anew and replaces an unhealthy task.
+  /// Adapts a container to Swarm, which unlike Docker on one host always pulls `latest` and
+  /// replaces unhealthy tasks.
   private func adapted(_ container: JSONValue) -> JSONValue {
     var adapted = container
     if service.field["pull_policy"] == nil, service.image?.withImageTag.hasSuffix(":latest") == true
@@ -142,8 +144,8 @@ public struct ServicePlan: Sendable {
 }
 
 extension SwarmServiceSpec {
-  /// Keeps the copies of secrets and configs that the spec names and that still exist. Returns new
-  /// ones for the rest.
+  /// Reuses the existing copies of secrets and configs that the spec names. Returns new copies for
+  /// the rest.
   fileprivate mutating func chooseCopies(in state: SwarmState) throws(SwarmError) -> [JSONValue] {
     let existingNames = state.supportingObjects.filter { $0.namespace == namespace }.map(
       \.name)
@@ -168,7 +170,7 @@ extension SwarmServiceSpec {
 }
 
 extension ComposePort {
-  /// Such a port is open only where a task runs, and bypasses the routing mesh.
+  /// Whether the port is open only on nodes that run a task, and bypasses the routing mesh.
   fileprivate var isHostMode: Bool { mode == "host" && published != nil }
 }
 

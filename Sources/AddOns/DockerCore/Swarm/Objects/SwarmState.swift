@@ -1,14 +1,14 @@
 public import JSON
 public import KubeClientCore
 
-/// The objects that a plan has to know. Each has its `apiVersion` and `kind`.
+/// The cluster objects that a plan depends on. Each has its `apiVersion` and `kind`.
 public struct SwarmState: Sendable {
   public var nodes: [SwarmNode] = []
   public var services: [SwarmService] = []
   public var files: [SwarmFile] = []
-  /// These are all Services of Kubernetes, since any of them may hold a port.
+  /// All Kubernetes Services, because any of them may use a port.
   public var networkServices: [JSONValue] = []
-  /// These are the network policies of services, and the copies of secrets and configs.
+  /// The network policies of services, and the copies of secrets and configs.
   public var supportingObjects: [JSONValue] = []
 
   public init() {}
@@ -45,7 +45,8 @@ public struct SwarmState: Sendable {
     networkServices.removeAll(where: spec.owns)
   }
 
-  /// Adds a stack's secret or config, or replaces it. Fails if the name belongs to somebody else.
+  /// Adds or replaces a stack's secret or config. Throws if the name belongs to another stack or
+  /// object.
   public mutating func put(_ file: SwarmFile) throws(SwarmError) {
     if let old = files.first(where: { $0.address == file.address }),
       old.name != file.name || old.stack != file.stack

@@ -4,7 +4,7 @@ import KubeClientCore
 import Objects
 
 extension JSONValue {
-  /// Says how long ago this timestamp was, in Docker's words.
+  /// Returns the time since this timestamp, in Docker's format.
   func age(at now: WallTime) -> String {
     let seconds = (now.milliseconds - (WallTime(rfc3339: plainText) ?? now).milliseconds) / 1000
     let (hour, day): (Int64, Int64) = (3600, 86400)

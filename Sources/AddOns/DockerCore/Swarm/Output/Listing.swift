@@ -7,7 +7,7 @@ public struct Listing: Sendable {
   private let columns: Columns
   private var rows: [[String: String]]
 
-  /// These are the fields of the usual table, with their titles.
+  /// The fields of the default table, with their titles.
   public typealias Columns = KeyValuePairs<String, String>
 
   public init(_ columns: Columns, rows: [[String: String]]) {

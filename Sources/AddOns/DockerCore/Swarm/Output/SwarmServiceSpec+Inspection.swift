@@ -3,7 +3,7 @@ import JSON
 import KubeClientCore
 
 extension SwarmServiceSpec {
-  /// These are the commonly read fields of `SwarmServiceSpec` in Docker's Engine API.
+  /// The commonly read fields of the service spec in Docker's Engine API.
   var inspection: JSONValue {
     let placement = settings[at: "deploy.placement"]
     return [

@@ -1,14 +1,14 @@
 public import JSON
 
-/// Tells how far a service's tasks have come towards its spec.
+/// The progress of a service's tasks towards its spec.
 public struct Convergence: Sendable {
   public let outcome: Outcome
-  /// These lines tell the user the progress, and what holds tasks up.
+  /// The progress lines for the user, including the reasons why tasks are blocked.
   public let lines: [String]
 
   public enum Outcome: Hashable, Sendable {
     case inProgress, converged
-    /// The cluster has taken the update back.
+    /// The cluster has rolled the update back.
     case reverted
     case failing(task: String, reason: String)
   }

@@ -1,7 +1,7 @@
 import JSON
 import KubeClientCore
 
-/// A port at which nodes lead to a service's tasks.
+/// A port on which nodes forward traffic to a service's tasks.
 struct PublishedPort: CustomStringConvertible {
   let number: Int
   let target: Int
@@ -18,7 +18,7 @@ struct PublishedPort: CustomStringConvertible {
     self.init(port, number: "hostPort", target: "containerPort")
   }
 
-  /// Returns the ports that a Service of Kubernetes has at external addresses or as node ports.
+  /// Returns the ports that a Kubernetes Service exposes on external addresses or as node ports.
   static func all(of service: JSONValue) -> [PublishedPort] {
     let key = service[at: "spec.externalIPs"].isNull ? "nodePort" : "port"
     return service[at: "spec.ports"].elements.compactMap {

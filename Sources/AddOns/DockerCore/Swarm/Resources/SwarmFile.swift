@@ -4,9 +4,10 @@ public import KubeClientCore
 
 /// A secret or a config.
 ///
-/// All of Swarm's services share these, but a pod mounts only from its own namespace. So the
-/// original lies in `SwarmMetadata.defaultNamespace`, and pods mount an immutable copy of one version of it. That
-/// also lets old tasks keep the old content during an update, and a rollback bring it back.
+/// All Swarm services share secrets and configs, but a pod can mount them only from its own
+/// namespace. The original is therefore stored in `SwarmMetadata.defaultNamespace`, and pods mount
+/// an immutable copy of one version. This also lets old tasks keep the old content during an
+/// update, and lets a rollback restore it.
 public struct SwarmFile: SwarmResource {
   public let kind: Kind
   public private(set) var object: JSONValue
@@ -15,7 +16,7 @@ public struct SwarmFile: SwarmResource {
     case secret, config
 
     public var objectKind: String { self == .secret ? "Secret" : "ConfigMap" }
-    /// A compose file lists them under this key.
+    /// The top-level key for this kind in a Compose file.
     var section: String { rawValue + "s" }
     var contentPath: String { (self == .secret ? "data." : "binaryData.") + FileObject.key }
   }
@@ -27,7 +28,7 @@ public struct SwarmFile: SwarmResource {
     self.object = object
   }
 
-  /// Makes one that is not stored yet. Labels are `KEY=VALUE`.
+  /// Creates a secret or config that is not stored yet. Labels are `KEY=VALUE`.
   public init(_ kind: Kind, name: String, labels: [String], content: Bytes) throws(SwarmError) {
     try name.checkAsName(of: kind.rawValue)
     guard (1...Self.bytesMax).contains(content.count) else {
@@ -53,7 +54,8 @@ public struct SwarmFile: SwarmResource {
       "v1", kind.objectKind, namespace: SwarmMetadata.defaultNamespace, name: object.name)
   }
 
-  /// The copy is named by the original's revision, since a digest would help to guess a secret.
+  /// Returns a copy for a namespace. Its name contains the original's revision, because a digest
+  /// would help to guess a secret.
   func copy(in namespace: String) -> JSONValue {
     let name = "\(object.name)-\(object[at: "metadata.resourceVersion"].plainText)"
     var copy = ObjectAddress(

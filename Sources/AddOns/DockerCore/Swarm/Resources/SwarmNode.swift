@@ -8,7 +8,7 @@ public struct SwarmNode: SwarmResource {
   let isManager: Bool
 
   public enum Availability: String, Sendable {
-    /// The node takes new tasks.
+    /// The node accepts new tasks.
     case active
     /// The node is cordoned, and keeps its tasks.
     case pause
@@ -19,7 +19,8 @@ public struct SwarmNode: SwarmResource {
   static let controlLabel = "node-role.kubernetes.io/control-plane"
   static let nameLabel = "kubernetes.io/hostname"
 
-  /// Control hosts are the managers. Where no node is one, as after `keelson up`, the first is.
+  /// Control plane nodes are the managers. If there is none, as after `keelson up`, the first node
+  /// is the manager.
   public static func all(_ objects: [JSONValue]) -> [SwarmNode] {
     let controls = objects.filter { $0.objectLabels[controlLabel] != nil }
     let managers = (controls.isEmpty ? Array(objects.prefix(1)) : controls).map(\.name)
@@ -42,7 +43,7 @@ public struct SwarmNode: SwarmResource {
     return object[at: "spec.unschedulable"] == true ? .pause : .active
   }
 
-  /// Published ports answer at these addresses.
+  /// The addresses on which published ports are reachable.
   var ipAddresses: [String] {
     let own = object[at: "status.addresses"].elements.filter {
       $0[at: "type"].plainText.hasSuffix("IP")

@@ -2,21 +2,22 @@ public import Base
 public import JSON
 import KubeClientCore
 
-/// A Kubernetes object as Docker's verbs show it: a node, service, task, secret or config.
+/// A Kubernetes object as Docker's commands show it: a node, service, task, secret or config.
 public protocol SwarmResource: Sendable {
   var object: JSONValue { get }
   var name: String { get }
   var labels: [String: String] { get }
 
   static var columns: Listing.Columns { get }
-  /// `--filter` takes these keys beside `id`, `name` and `label`. Each gives the value to compare.
+  /// The keys that `--filter` accepts in addition to `id`, `name` and `label`. Each returns the
+  /// value to compare.
   static var filters: [String: (Self) -> String] { get }
   /// Returns the fields that `--format` may name.
   func row(now: WallTime) -> [String: String]
 }
 
 extension SwarmResource {
-  /// Docker's IDs have 25 characters. These are the first of the object's UID.
+  /// The first 25 characters of the object's UID, which is the length of Docker's IDs.
   public var id: String {
     String(object[at: "metadata.uid"].plainText.filter { $0 != "-" }.prefix(25))
   }

@@ -2,13 +2,14 @@ public import Base
 public import JSON
 import KubeClientCore
 
-/// A Deployment or DaemonSet that was made of a `SwarmServiceSpec`, which its record holds.
+/// A Deployment or DaemonSet that was created from a `SwarmServiceSpec`, which is stored in its
+/// record annotation.
 public struct SwarmService: SwarmResource {
   public let object: JSONValue
   public private(set) var spec: SwarmServiceSpec
   public private(set) var previous: SwarmServiceSpec?
   let ports: [PublishedPort]
-  /// The cluster has put the template before the last update back.
+  /// Whether the cluster has restored the template from before the last update.
   let isReverted: Bool
 
   /// The published ports are looked up in `networkServices`, which are Kubernetes' Services.
@@ -37,7 +38,7 @@ public struct SwarmService: SwarmResource {
   var desiredCount: Int { count("spec.replicas", "status.desiredNumberScheduled") }
   var readyCount: Int { count("status.readyReplicas", "status.numberReady") }
 
-  /// All tasks have the newest template, and have been ready for long enough.
+  /// Whether all tasks have the newest template, and have been ready for long enough.
   var isRolledOut: Bool {
     let counts = [
       count("status.replicas", "status.currentNumberScheduled"),

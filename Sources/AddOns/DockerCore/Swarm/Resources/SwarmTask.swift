@@ -8,7 +8,8 @@ public struct SwarmTask: SwarmResource {
   public let name: String
   public let labels: [String: String]
 
-  /// Pods have no slots, so those of a replicated service are numbered by age, leaving ones last.
+  /// Returns a service's tasks. Pods have no slots, so those of a replicated service are numbered
+  /// by age, with terminating pods last.
   public static func all(of service: SwarmService, among pods: [JSONValue]) -> [SwarmTask] {
     func rank(_ pod: JSONValue) -> (String, String, String) {
       let metadata = pod[at: "metadata"]
@@ -37,7 +38,7 @@ public struct SwarmTask: SwarmResource {
   var isTerminating: Bool { !object[at: "metadata.deletionTimestamp"].isNull }
   var isReady: Bool { object.condition("Ready")[at: "status"] == "True" }
 
-  /// This says why the container could not start or has ended, until it is ready again.
+  /// The reason why the container could not start or has exited, until it is ready again.
   var failure: String? {
     if isReady || isTerminating { return nil }
     let ends = [container[at: "state.terminated"], container[at: "lastState.terminated"]]
@@ -51,7 +52,7 @@ public struct SwarmTask: SwarmResource {
     return container[at: "state.waiting.message"].string ?? reason
   }
 
-  /// This is the failure, or else the reason why no node takes the task.
+  /// The failure, or else the reason why the task cannot be scheduled.
   var error: String? {
     failure
       ?? object.condition("PodScheduled")[at: "message"].string.map { "no suitable node (\($0))" }

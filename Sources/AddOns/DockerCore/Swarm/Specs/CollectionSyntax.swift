@@ -2,7 +2,7 @@ import Base
 import JSON
 import KubeClientCore
 
-/// Says how a repeated flag's value becomes an entry of a list or mapping in a compose file.
+/// Specifies how a repeated flag's value becomes an entry of a list or mapping in a Compose file.
 enum CollectionSyntax {
   case texts, assignments, hosts, networks, ports, mounts, files, preferences
 
@@ -32,7 +32,8 @@ enum CollectionSyntax {
     }
   }
 
-  /// As with Docker, a port or a mount is named by its target, and an absent entry is no error.
+  /// Removes an entry. As in Docker, a port or a mount is identified by its target, and a missing
+  /// entry is not an error.
   func remove(_ value: String, from collection: inout JSONValue) {
     func drop(where matches: (JSONValue) -> Bool) {
       collection = .array(collection.elements.filter { !matches($0) })

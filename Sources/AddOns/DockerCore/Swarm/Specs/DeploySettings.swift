@@ -5,7 +5,8 @@ struct DeploySettings {
   let placement: SwarmPlacement
   let update: UpdatePolicy
   let rollback: UpdatePolicy
-  /// A virtual IP carries only ports that are named, so the file has to ask for one.
+  /// Whether the service has a virtual IP. It forwards only declared ports, so the file must
+  /// request it.
   let hasVirtualIP: Bool
   private(set) var findings: [ComposeFinding] = []
 

@@ -2,7 +2,7 @@ public import Base
 
 extension FlagSet {
   /// Prepares arguments that are written for Docker's parser: `-ft` becomes `-f -t`. With
-  /// `hasCommand` the first operand is an image, and all that follows is its command.
+  /// `hasCommand`, the first operand is an image, and the remaining arguments are its command.
   public func split(dockerArguments: [String], hasCommand: Bool) -> (
     own: [String], command: [String]
   ) {

@@ -2,21 +2,21 @@ public import Base
 import JSON
 import KubeClientCore
 
-/// The services, secrets and configs that a stack file asks for.
+/// The services, secrets and configs that a stack file declares.
 public struct Stack: Sendable {
   public let name: String
   public private(set) var specs: [SwarmServiceSpec] = []
-  /// These are the secrets and configs that are not external.
+  /// The secrets and configs that are not external.
   public private(set) var files: [SwarmFile] = []
   public private(set) var findings: [ComposeFinding]
 
-  /// Swarm ignores these keys of a service too.
+  /// The service keys that Docker Swarm also ignores.
   private static let ignoredKeys = [
     "build", "container_name", "depends_on", "links", "restart", "volumes_from",
   ]
 
-  /// `contents` has the bytes of the secrets and configs that are not external. Without
-  /// `resolvesImages` a node pulls no image that it has.
+  /// `contents` has the data of the secrets and configs that are not external. Without
+  /// `resolvesImages`, a node does not pull images that it already has.
   public init(
     _ name: String, project: Project, contents: [FileObject: Bytes], resolvesImages: Bool = true
   ) throws {
@@ -49,7 +49,8 @@ public struct Stack: Sendable {
     if specs.isEmpty { throw project.document.error("a stack must define at least one service") }
   }
 
-  /// Returns the service's entries with the names that the whole swarm knows, and notes the files.
+  /// Returns the service's entries with their swarm-wide names, and adds the non-external ones to
+  /// `files`.
   private mutating func mounts(
     _ kind: SwarmFile.Kind, of service: Service, contents: [FileObject: Bytes]
   ) throws -> [JSONValue] {

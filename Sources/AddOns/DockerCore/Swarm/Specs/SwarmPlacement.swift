@@ -1,10 +1,10 @@
 import JSON
 import KubeClientCore
 
-/// Says which nodes may take a service's tasks, and how the tasks are spread over them.
+/// Specifies which nodes may run a service's tasks, and how the tasks are spread over them.
 struct SwarmPlacement {
   private let constraints: [Constraint]
-  /// Tasks are spread evenly over the values of these node labels.
+  /// The node labels over whose values tasks are spread evenly.
   private var spreadLabels: [String] = []
   private let isOnePerNode: Bool
   private(set) var findings: [ComposeFinding]
@@ -29,7 +29,7 @@ struct SwarmPlacement {
     }
   }
 
-  /// Tells whether an active node meets all constraints.
+  /// Returns whether an active node meets all constraints.
   func isPossible(among nodes: [SwarmNode]) -> Bool {
     let requirements = constraints.map { $0.requirement(among: nodes) }
     return nodes.contains { node in
@@ -37,7 +37,8 @@ struct SwarmPlacement {
     }
   }
 
-  /// Sets the affinities and spread constraints of a pod's spec. `selector` finds its siblings.
+  /// Sets the affinities and spread constraints of a pod spec. `selector` selects the service's
+  /// pods.
   func apply(to pod: inout JSONValue, selector: JSONValue, nodes: [SwarmNode]) {
     let required = "requiredDuringSchedulingIgnoredDuringExecution"
     let undrained = Requirement(label: SwarmMetadata.drained, value: nil, mustMatch: false)
@@ -73,7 +74,7 @@ private struct Constraint {
     "node.platform.os": "kubernetes.io/os", "node.platform.arch": "kubernetes.io/arch",
   ]
 
-  /// Returns the label of a Node that stands for the attribute.
+  /// Returns the Node label that corresponds to the attribute.
   static func label(for attribute: String) -> String? {
     let prefix = ["node.labels.", "engine.labels."].first(where: attribute.hasPrefix)
     return prefix.map { String(attribute.dropFirst($0.count)) } ?? labels[attribute.lowercased()]
@@ -124,7 +125,7 @@ private struct Constraint {
 /// A label that a Node must have, or must not have.
 private struct Requirement {
   let label: String
-  /// Nil stands for any value.
+  /// The required value, or nil for any value.
   let value: String?
   let mustMatch: Bool
 

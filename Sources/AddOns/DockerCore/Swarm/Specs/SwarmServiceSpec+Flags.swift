@@ -30,7 +30,7 @@ extension SwarmServiceSpec {
     flags.declare("cap-drop", .repeated, help: "a Linux capability to drop, such as NET_RAW")
   }
 
-  /// Makes a service outside of any stack.
+  /// Creates a service that belongs to no stack.
   public init(name: String, image: String, command: [String]) throws(SwarmError) {
     try name.checkAsName(of: "service")
     self.init(
@@ -47,7 +47,7 @@ extension SwarmServiceSpec {
     }
   }
 
-  /// Changes what the given flags name, and returns the findings about the result.
+  /// Applies the given flags, and returns the findings about the result.
   public mutating func apply(_ values: FlagValues, environment: [String: String])
     throws(ComposeFinding)
     -> [ComposeFinding]
@@ -78,7 +78,7 @@ extension SwarmServiceSpec {
       }
     }
     let project = try project()
-    // This turns the short forms of ports into long ones.
+    // Convert the short port syntax to the long syntax.
     settings = project.services[0].field.json
     return try project.findings + DeploySettings(project.services[0]).findings
   }

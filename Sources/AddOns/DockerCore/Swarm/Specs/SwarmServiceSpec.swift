@@ -1,21 +1,21 @@
 public import JSON
 public import KubeClientCore
 
-/// All that a user has asked of one service, in the long syntax of a compose file.
+/// The desired configuration of one service, in the long syntax of a Compose file.
 ///
-/// Stack files and the flags of `service create` and `update` both end here, so that one
-/// translation serves them and `keelson compose`.
+/// Stack files and the flags of `service create` and `update` are both converted to this, so that
+/// they share one translation with `keelson compose`.
 public struct SwarmServiceSpec: Hashable, Sendable {
   public let stack: String?
-  /// This is the service's name within its stack.
+  /// The service's name within its stack.
   let key: String
-  /// This is the entry under `services`. Secrets and configs are named as `secret ls` shows them.
+  /// The entry under `services`. Secrets and configs are named as `secret ls` shows them.
   var settings: JSONValue = [:]
-  /// These are the stack's `networks` and `volumes`.
+  /// The stack's `networks` and `volumes`.
   var definitions: JSONValue = [:]
-  /// This names the copy that pods mount, by section and by the name of the secret or config.
+  /// The names of the copies that pods mount, by section and by the name of the secret or config.
   var copies: JSONValue = [:]
-  /// This counts the updates with `--force`.
+  /// The number of updates with `--force`.
   public var forcedCount = 0
 
   public var name: String { stack.map { "\($0)_\(key)" } ?? key }
@@ -42,7 +42,7 @@ public struct SwarmServiceSpec: Hashable, Sendable {
     return ObjectAddress("apps/v1", kind, namespace: namespace, name: ObjectName.label(key))
   }
 
-  /// This selects the service's pods and other objects within its namespace.
+  /// The label selector for the service's pods and other objects in its namespace.
   public var selector: String { "\(ComposeMetadata.service)=\(ObjectName.label(key))" }
 
   func owns(_ object: JSONValue) -> Bool {
@@ -55,7 +55,7 @@ public struct SwarmServiceSpec: Hashable, Sendable {
     settings[at: kind.section].elements.map { $0[at: "source"].plainText }
   }
 
-  /// Returns a project of this service alone, which declares all that the service uses.
+  /// Returns a project with only this service and the declarations that it uses.
   func project() throws(ComposeFinding) -> Project {
     var document: JSONValue = ["name": .string(namespace), "services": [key: settings]]
     let volumes = settings[at: "volumes"].elements.filter { $0[at: "type"] == "volume" }

@@ -1,12 +1,12 @@
 import JSON
 import KubeClientCore
 
-/// Says how tasks are replaced, as `update_config` or `rollback_config` asks.
+/// Specifies how tasks are replaced, according to `update_config` or `rollback_config`.
 struct UpdatePolicy {
-  /// Zero replaces all tasks at once.
+  /// The number of tasks to replace at a time. Zero replaces all tasks together.
   private let parallelism: Int
   private let startsFirst: Bool
-  /// A new task must be ready for so long before the next one is replaced.
+  /// How long a new task must be ready before the next task is replaced.
   let readySeconds: Int
   private(set) var findings: [ComposeFinding]
 
@@ -18,7 +18,7 @@ struct UpdatePolicy {
     findings = field.map(Self.schema.findings(in:)) ?? []
     parallelism = try field?["parallelism"]?.integer() ?? 1
     startsFirst = try field?["order"]?.choice(of: "stop-first", "start-first") == "start-first"
-    // Without a check even a task that crashes at once is ready for a moment.
+    // Without a health check, even a task that crashes immediately is briefly ready.
     readySeconds = max(try field?["delay"]?.seconds() ?? 0, try field?["monitor"]?.seconds() ?? 2)
     if let action = field?["failure_action"],
       try action.choice(of: "pause", "rollback", "continue") == "continue"

@@ -97,7 +97,7 @@ extension MarathonCall {
 }
 
 extension JSONValue {
-  /// An update asks for an earlier version if it has nothing else to say.
+  /// The version to roll back to, if an update contains only a version and optionally an ID.
   var rollbackVersion: String? {
     replacing(["id": .null]).object?.count == 1 ? self["version"]?.string : nil
   }

@@ -34,7 +34,8 @@ extension MarathonCall {
     return response
   }
 
-  /// Rolls a running deployment back by a new one. With `force` it just ends, and its change stays.
+  /// Rolls back a running deployment by creating a new one. With `force`, the deployment is only
+  /// cancelled, and its change remains.
   func cancelDeployment(_ id: String) throws(MarathonError) -> MarathonResponse {
     guard var deployment = history.running.first(where: { $0.id == id }) else {
       throw .unknown("Deployment", id)
@@ -50,7 +51,8 @@ extension MarathonCall {
     return try deploy(draft, undoing: deployment)
   }
 
-  /// Returns the ids of the running deployments that have one of its apps, if the call is forced.
+  /// Returns the IDs of the running deployments that affect any of the same apps. Throws if there
+  /// are any, unless the call is forced.
   private func overridden(by deployment: Deployment) throws(MarathonError) -> [String] {
     let ids = history.running.filter { $0.apps.keys.contains { deployment.apps[$0] != nil } }.map(
       \.id)
@@ -62,7 +64,8 @@ extension MarathonCall {
     return ids
   }
 
-  /// Returns the objects that the deployment will write, and refuses an id that cannot have them.
+  /// Returns the objects that the deployment will write. Throws if an app ID is reserved or
+  /// conflicts with another object.
   private func objects(of deployment: Deployment) throws(MarathonError) -> [AppWorkload.Object] {
     var owners = Dictionary(view.tree.apps.keys.map { ($0.objectName, $0) }, uniquingKeysWith: min)
     var objects: [AppWorkload.Object] = []

@@ -34,7 +34,8 @@ extension MarathonCall {
     return try kill(view.allTasks.filter { ids.contains($0.id) })
   }
 
-  /// The agent pauses for each pod on its own, so a new pod starts without delay.
+  /// Deletes the app's pods that are in backoff. The node agent tracks backoff for each pod, so a
+  /// new pod starts without delay.
   func resetDelay(of app: PathID) throws(MarathonError) -> MarathonResponse {
     _ = try view.tree.app(app)
     let delayed = view.tasks[app, default: []].filter(\.isDelayed)
@@ -49,7 +50,7 @@ extension MarathonCall {
       }
       return try shrink(by: tasks.filter { $0.state != .killing })
     }
-    // The claims go first, or the next task would get them before they are deleted.
+    // Delete the claims first, or the next task could mount them before they are deleted.
     let claims = tasks.flatMap { view.workloads[$0.app]?.objects ?? [] }.filter {
       wipes && $0.collection == .claims
     }

@@ -3,7 +3,8 @@ import HTTP
 import JSON
 import KubeClientCore
 
-/// One request, with all that is needed to answer it. Each resource has an extension of its own.
+/// One Marathon API request, with the state needed to handle it. Each resource is handled in its
+/// own extension.
 struct MarathonCall {
   let request: MarathonRequest
   let view: MarathonView
@@ -75,19 +76,19 @@ struct MarathonRoute {
   private(set) var verb: String?
   private(set) var argument: String?
 
-  /// No app can be reached whose id ends in one of these.
+  /// The path suffixes that the API reserves. An app ID cannot end in one of them.
   static let appVerbs = ["restart", "tasks", "versions", "*"]
 
   init(_ segments: [String], verbs: [String]) throws(MarathonError) {
     var segments = segments
-    // Versions and the ids of tasks have a dot or a colon. `/shop/tasks/mail` is an app.
+    // Versions and task IDs contain a dot or a colon. `/shop/tasks/mail` is an app.
     if segments.dropLast().last.map(verbs.contains) == true,
       segments.last?.contains(where: ".:".contains) == true
     {
       argument = segments.popLast()
     }
     if segments.last.map(verbs.contains) == true { verb = segments.popLast() }
-    // `/shop/*/tasks` has the tasks of a group.
+    // `/shop/*/tasks` lists the tasks of a group.
     if verb == "tasks", segments.last == "*" { segments.removeLast() }
     guard let id = PathID(segments.joined(separator: "/")) else {
       throw .invalid("/id", PathID.rule)

@@ -1,13 +1,13 @@
 import HTTP
 import JSON
 
-/// The parameter `label`, such as `tier==web, zone in (a, b), canary`.
+/// The selector in the query parameter `label`, such as `tier==web, zone in (a, b), canary`.
 struct MarathonLabelSelector {
   private var terms: [Term] = []
 
   private struct Term {
     let key: String
-    /// The label must exist, and have one of these values or none of them.
+    /// The label must exist. Its value must be one of these or, with `isNegated`, none of them.
     var values: [String] = []
     var isNegated = true
   }
@@ -55,7 +55,7 @@ struct MarathonLabelSelector {
     }
   }
 
-  /// A backslash makes the next character a part of a word.
+  /// Splits a selector into tokens. A backslash escapes the next character.
   private static func tokens(in text: String) -> [Token] {
     var tokens: [Token] = []
     var (rest, word) = (text[...], "")

@@ -2,14 +2,14 @@ public import Base
 public import HTTP
 import JSON
 
-/// A deployment records which user has asked for it, from where, and by which call.
+/// The user, client address and API call that requested a deployment.
 public struct Caller: Equatable, Sendable {
   let user: String
   let address: String
   let method: String
   let path: String
 
-  /// The path is without percent-encoding.
+  /// `path` must be percent-decoded.
   public init(user: String = "", address: String = "", method: String = "", path: String = "") {
     self.user = user
     self.address = address
@@ -18,11 +18,11 @@ public struct Caller: Equatable, Sendable {
   }
 }
 
-/// A request of a user who has the right to make it.
+/// An authorized Marathon API request.
 public struct MarathonRequest: Sendable {
   let caller: Caller
   let query: URLQuery
-  /// The client has reached the server by this host and port.
+  /// The host and port by which the client reached the server.
   let authority: String
   private let body: Bytes
 
@@ -33,7 +33,7 @@ public struct MarathonRequest: Sendable {
     self.body = body
   }
 
-  /// Python's client writes `True`.
+  /// Reads a Boolean query parameter, ignoring case because the Python client sends `True`.
   func flag(_ name: String) -> Bool? { query[name].map { $0.lowercased() == "true" } }
 
   /// `embed=apps.tasks`, `app.tasks` and `group.apps.tasks` all give `tasks`.
@@ -41,7 +41,7 @@ public struct MarathonRequest: Sendable {
     Set(query.values(of: "embed").compactMap { $0.split(byte: ".").last.map(String.init) })
   }
 
-  /// Reads the body. As for Marathon, a null is a missing field, and of two the last one counts.
+  /// Parses the body. As in Marathon, null means a missing field, and the last duplicate key wins.
   func json() throws(MarathonError) -> JSONValue {
     var options = JSONOptions()
     options.depthMax = 64

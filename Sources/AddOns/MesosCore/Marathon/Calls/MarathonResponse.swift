@@ -5,12 +5,13 @@ public import KubeClientCore
 
 /// The response to a request, and the writes that must succeed before it is sent.
 public struct MarathonResponse: Sendable {
-  /// These are made as dry runs first, so that an app whose objects are refused is never stored.
+  /// The writes to send as dry runs first, so that an app whose objects would be rejected is never
+  /// stored.
   public internal(set) var dryRuns: [APIWrite] = []
   public internal(set) var writes: [APIWrite] = []
   public internal(set) var status: StatusCode
   public internal(set) var fields: HeaderFields = ["content-type": "application/json"]
-  /// A null stands for no body.
+  /// The body, or null for no body.
   var json: JSONValue
 
   init(_ json: JSONValue, status: StatusCode = .ok, writes: [APIWrite] = []) {
@@ -23,7 +24,7 @@ public struct MarathonResponse: Sendable {
     self.init(["message": .string(message)], status: status)
   }
 
-  /// Tells the user that a trial or a write has failed.
+  /// Creates the response for a failed dry run or write.
   public init(failure: APIFailure) {
     guard [400, 403, 413, 422].contains(failure.status) else {
       self.init(.serviceUnavailable, message: "\(failure); try again")

@@ -1,13 +1,13 @@
 import JSON
 import KubeClientCore
 
-/// An app as its user has defined it, checked and with Marathon's defaults.
+/// A user's definition of an app, validated and with Marathon's defaults.
 struct AppDefinition: Equatable {
   let id: PathID
-  /// This is stored and shown. All other properties follow from it.
+  /// The JSON that is stored and returned. All other properties are derived from it.
   let json: JSONValue
   let instances: Int
-  /// These paths may be relative.
+  /// The IDs of the dependencies, which may be relative.
   let dependencies: [String]
   let task: TaskTemplate
   private let minimumHealthCapacity: Double
@@ -18,7 +18,7 @@ struct AppDefinition: Equatable {
     "constraints": [], "dependencies": [], "healthChecks": [], "requirePorts": false,
   ]
 
-  /// Reads canonical JSON in today's form. `path` is its place in the request, for errors.
+  /// Reads canonical JSON in the current format. `path` is its location in the request, for errors.
   init(_ id: PathID, _ fields: JSONValue, at path: String = "") throws(MarathonError) {
     self.id = id
     json = Self.defaults.replacing(fields).replacing(["id": .text(id)]).canonical

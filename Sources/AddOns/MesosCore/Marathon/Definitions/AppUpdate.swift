@@ -1,10 +1,11 @@
 import JSON
 
-/// The fields of an app in a request, brought into the form that Marathon has had since 1.5.
+/// The fields of an app in a request, converted to the format of Marathon 1.5 and later.
 struct AppUpdate {
   private var fields: JSONValue
 
-  /// Answers have these beside the definition, and people send answers back.
+  /// The status fields that responses include. They are ignored, because clients send responses
+  /// back as updates.
   private static let reported = [
     "version", "versionInfo", "deployments", "tasks", "tasksStaged", "tasksRunning", "tasksHealthy",
     "tasksUnhealthy", "taskStats", "lastTaskFailure", "readinessCheckResults",
@@ -24,9 +25,9 @@ struct AppUpdate {
     fields = fields.replacing(["container": container])
   }
 
-  /// Returns the whole definition. Each field of the update replaces that of `old` as a whole.
+  /// Returns the complete definition. Each field of the update replaces the entire field of `old`.
   func applied(to old: AppDefinition?) -> JSONValue {
-    // An app that says nothing of its network gets one port.
+    // An app without network settings gets one port.
     let hasMappings = fields["container"]?.list("portMappings").isEmpty == false
     var base =
       old?.json ?? (hasMappings ? [:] : ["portDefinitions": [["port": 0, "name": "default"]]])

@@ -1,8 +1,8 @@
 import Base
 
-/// A file that is fetched into a task's sandbox. The task's own pod does that, never this process.
+/// A file that is fetched into a task's sandbox. The task's pod fetches it, never this process.
 struct Artifact: Equatable {
-  /// These lines of a shell script fetch the file into the working folder.
+  /// The shell commands that fetch the file into the working directory.
   let commands: [String]
 
   private static let unpackers = [

@@ -4,7 +4,7 @@ import KubeClientCore
 /// An app's health check and readiness check, as the probes of its container.
 struct Checks: Equatable {
   private(set) var probes: JSONValue = [:]
-  /// Failures do not count for this long after a start. It is nil without a health check.
+  /// How long failures are ignored after a start, or nil without a health check.
   private(set) var graceSeconds: Int?
   private(set) var hasReadinessCheck = false
 
@@ -31,7 +31,7 @@ struct Checks: Equatable {
         "failureThreshold": .integer(min(failures, Int(Int32.max))),
       ])
     }
-    // The grace period ends with the first success, which is just what a startup probe does.
+    // The grace period ends with the first success, which matches the behavior of a startup probe.
     let startup = probe(every: 1, failures: failures == 0 ? .max : grace + interval * failures)
     graceSeconds = grace
     probes = [

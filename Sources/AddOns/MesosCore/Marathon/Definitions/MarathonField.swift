@@ -1,13 +1,13 @@
 import Base
 import JSON
 
-/// A place in a user's JSON, which notes all that is wrong with it as it is read.
+/// A field of a user's JSON, which records validation errors as it is read.
 ///
-/// A wrong value reads as a missing one, so that one answer names all mistakes. `finish` also
-/// refuses every member that nobody has asked for: no field can be dropped silently.
+/// An invalid value reads as missing, so that one response lists all errors. `finish` also rejects
+/// every member that was not read, so no field is dropped silently.
 final class MarathonField {
   let path: String
-  /// A missing field is null.
+  /// The value, or null if the field is missing.
   let value: JSONValue
   private var children: [String: MarathonField] = [:]
   private var violation: String?
@@ -58,7 +58,7 @@ final class MarathonField {
     return expect(found, "a number from 0 to \(maximum)")
   }
 
-  /// Reads a time of up to a year.
+  /// The value in seconds, at most one year.
   var seconds: Int? { integer(0...31_536_000) }
 
   @discardableResult
@@ -66,14 +66,14 @@ final class MarathonField {
     expect(words.first { $0 == value.string }, words.joined(separator: " or "))
   }
 
-  /// Accepts these members, which are kept and shown but change nothing.
+  /// Accepts these members, which are stored and returned but have no effect.
   func allow(_ names: String...) {
     for name in names { _ = self[name] }
   }
 
   func reject(_ reason: String) { violation = violation ?? reason }
 
-  /// Refuses the field unless it is empty, as it is in definitions that Marathon has exported.
+  /// Rejects the field unless it is empty, as it is in definitions exported from Marathon.
   func unsupported(_ advice: String) {
     let empty: [JSONValue] = [.null, false, 0, "", [], [:]]
     if !empty.contains(value) { reject("is not supported: \(advice)") }

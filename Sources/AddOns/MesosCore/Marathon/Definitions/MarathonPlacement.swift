@@ -2,10 +2,10 @@ import Base
 import JSON
 import KubeClientCore
 
-/// An app's constraints. An attribute of a Mesos agent is a label of a node here.
+/// An app's placement constraints. Mesos agent attributes map to node labels.
 struct MarathonPlacement: Equatable {
   private var nodeRequirements: [JSONValue] = []
-  /// The tasks differ in, agree in, or are spread evenly over the values of these labels.
+  /// The node labels whose values must be unique, the same, or evenly spread among the tasks.
   private var uniqueLabels: [String] = []
   private var sharedLabels: [String] = []
   private var spreadLabels: [String] = []
@@ -19,7 +19,7 @@ struct MarathonPlacement: Equatable {
     for constraint in constraints.elements { read(constraint) }
   }
 
-  /// Returns the fields of a pod's spec. The pods that count have the labels `peers`.
+  /// Returns the pod spec fields. `peers` are the labels of the pods that the constraints count.
   func podFields(peers: JSONValue) -> JSONValue {
     func term(_ label: String) -> JSONValue {
       ["topologyKey": .string(label), "labelSelector": ["matchLabels": peers]]
@@ -67,7 +67,7 @@ struct MarathonPlacement: Equatable {
     nodeRequirements.append(["key": .string(label), "operator": relation, "values": .texts(values)])
   }
 
-  /// Reads `a|b` or `(a|b)`. A dot stands for itself, since people write host names that way.
+  /// Parses `a|b` or `(a|b)`. A dot is literal, because users write host names that way.
   private static func alternatives(in pattern: String) -> [String]? {
     var list = pattern.split(separator: "\\.").joined(separator: ".")[...]
     if list.hasPrefix("("), list.hasSuffix(")") { list = list.dropFirst().dropLast() }

@@ -5,13 +5,13 @@ import KubeClientCore
 /// A port of an app. Each task has an address of its own, so all tasks use the same number.
 struct MarathonPort: Equatable {
   let name: String?
-  /// These are `TCP`, `UDP` or both.
+  /// `TCP`, `UDP` or both.
   let protocols: [String]
-  /// The app's Service has this port.
+  /// The port of the app's Service.
   let service: Int
-  /// The task listens at this port.
+  /// The port on which the task listens.
   let container: Int
-  /// The task's node forwards this port.
+  /// The host port that the task's node forwards.
   let host: Int?
 
   static let numbers = 0...65_535
@@ -51,15 +51,15 @@ struct MarathonPort: Equatable {
   }
 }
 
-/// Hands out service ports, from 10000 on as Marathon does.
+/// Allocates service ports, starting at 10000 as Marathon does.
 struct ServicePorts {
   private var used: Set<Int>
   private var next = 10_000
 
   init(used: [Int]) { self.used = Set(used) }
 
-  /// Gives a number to each service port of the definition that has none. A port keeps the number
-  /// that the one at its index had before, so that sending a file again changes nothing.
+  /// Assigns a number to each service port that has none. A port keeps the previous number at its
+  /// index, so that resubmitting a definition changes nothing.
   mutating func assign(in app: JSONValue, old: [MarathonPort]) -> JSONValue {
     if let container = app["container"], !container.list("portMappings").isEmpty {
       let mappings = assign("servicePort", in: container.list("portMappings"), old: old)

@@ -2,7 +2,7 @@ import Base
 import JSON
 import KubeClientCore
 
-/// A volume of an app, and the place where its tasks see it.
+/// A volume of an app, and its mount path in the tasks.
 struct MarathonVolume: Equatable {
   private let source: Source
   private let mountPath: String
@@ -15,7 +15,7 @@ struct MarathonVolume: Equatable {
     case secret(name: String)
   }
 
-  /// Each task has an empty folder here, as it has on Mesos.
+  /// The path of each task's empty sandbox directory, as on Mesos.
   static let sandbox = "/mnt/mesos/sandbox"
   static let sandboxMount: JSONValue = ["name": "sandbox", "mountPath": .string(sandbox)]
 
@@ -46,7 +46,7 @@ struct MarathonVolume: Equatable {
   {
     if let name = app.secretName(volume["secret"]) { return .secret(name: name) }
     let path = volume["external"].isGiven ? "" : volume["hostPath"].required.text ?? ""
-    // A relative path lies in the sandbox, where it may be a persistent volume.
+    // A relative path is in the sandbox, where it may be a persistent volume.
     return path.hasPrefix(bytes: "/") ? .host(path: path) : persistent[path] ?? .sandbox(path: path)
   }
 

@@ -11,7 +11,7 @@ struct PathID: Hashable, Comparable, CustomStringConvertible {
 
   private init(segments: [Substring]) { description = "/" + segments.joined(separator: "/") }
 
-  /// Resolves a path that may be relative to `base`. Fails if it breaks the `rule`.
+  /// Resolves a path that may be relative to `base`. Returns nil if it violates `rule`.
   init?(_ text: String, in base: PathID = .root) {
     var segments = text.hasPrefix(bytes: "/") ? [] : base.segments
     for segment in text.split(byte: "/") where segment != "." {
@@ -33,15 +33,15 @@ struct PathID: Hashable, Comparable, CustomStringConvertible {
   /// The root is its own parent.
   var parent: PathID { PathID(segments: segments.dropLast()) }
 
-  /// These are the groups around this id, innermost first.
+  /// The groups that contain this ID, innermost first.
   var ancestors: [PathID] { self == .root ? [] : [parent] + parent.ancestors }
 
-  /// Tells whether `other` is this id or lies below it.
+  /// Returns whether `other` is this ID or a descendant of it.
   func contains(_ other: PathID) -> Bool {
     self == .root || self == other || other.description.hasPrefix(bytes: description + "/")
   }
 
-  /// The app's objects are named as Mesos-DNS names the app: `/shop/web` gives `web-shop`.
+  /// The name of the app's objects, which follows Mesos-DNS: `/shop/web` becomes `web-shop`.
   var objectName: String {
     var name = segments.reversed().flatMap { $0.split(byte: ".") }.joined(separator: "-")
     if name.first?.isLetter != true { name = "app-" + name }
@@ -49,7 +49,7 @@ struct PathID: Hashable, Comparable, CustomStringConvertible {
     return "\(name.prefix(54))-\(description.digest)"
   }
 
-  /// The id of each of the app's tasks is this text and then the name of its pod.
+  /// The prefix of the app's task IDs. The pod name follows it.
   var taskPrefix: String { segments.joined(separator: "_") + "." }
 
   private static func isValid(_ segment: Substring) -> Bool {
@@ -61,6 +61,6 @@ struct PathID: Hashable, Comparable, CustomStringConvertible {
 }
 
 extension String {
-  /// Up to eight hexadecimal digits tell this text from others.
+  /// A checksum of up to eight hexadecimal digits.
   var digest: String { String(CRC32C.checksum(Bytes(self)), radix: 16) }
 }

@@ -4,16 +4,16 @@ import KubeClientCore
 
 /// The part of an app's definition that its tasks depend on. They are replaced when it changes.
 struct TaskTemplate: Equatable {
-  /// An app without an image runs in the add-on's default one.
+  /// The image, or nil for the add-on's default image.
   let image: String?
   let ports: [MarathonPort]
   let checks: Checks
   let placement: MarathonPlacement
   let volumes: [MarathonVolume]
   let artifacts: [Artifact]
-  /// Each variable has its `value` or its `valueFrom` here.
+  /// The `value` or `valueFrom` of each environment variable.
   private(set) var variables: [String: JSONValue] = [:]
-  /// These are further fields of the container and of the pod's spec, in Kubernetes' terms.
+  /// Additional Kubernetes fields of the container and of the pod spec.
   private(set) var containerFields: JSONValue = [:]
   private(set) var podFields: JSONValue = [:]
 
@@ -30,7 +30,7 @@ struct TaskTemplate: Equatable {
     readVariables(app)
     readDocker(docker, of: app)
     readTermination(app)
-    // Every task is on the pod network, whichever mode it asks for.
+    // Every task is on the pod network, regardless of the requested mode.
     app.allow("ipAddress")
     docker["network"].choice("BRIDGE", "HOST", "USER")
     for network in app["networks"].elements {
@@ -167,7 +167,8 @@ struct TaskTemplate: Equatable {
 }
 
 extension String {
-  /// Kubernetes expands `$(NAME)` and `$$`, and Marathon does not. This text expands to `self`.
+  /// The string escaped so that Kubernetes does not expand `$(NAME)` and `$$`, which Marathon
+  /// treats as literal.
   var unexpanded: String {
     var escaped = UnicodeScalarView()
     for scalar in unicodeScalars {
@@ -177,7 +178,7 @@ extension String {
     return String(escaped)
   }
 
-  /// Splits the text at the first separator. Without one, all of it is `before`.
+  /// Splits the string at the first separator. Without one, `before` is the entire string.
   func cut(at separator: Unicode.Scalar) -> (before: String, after: String) {
     split(atFirst: separator).map { (String($0.before), String($0.after)) } ?? (self, "")
   }

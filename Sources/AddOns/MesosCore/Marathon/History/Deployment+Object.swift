@@ -2,11 +2,11 @@ import Base
 import JSON
 import KubeClientCore
 
-/// A deployment is stored as one MarathonDeployment, so a change is made whole or not at all.
+/// A deployment is stored as one MarathonDeployment, so a change is atomic.
 extension Deployment {
   var address: ObjectAddress { FollowedCollection.history.address(of: id) }
 
-  /// This write fails if another deployment has taken the number meanwhile.
+  /// The write that creates the object. It fails if another deployment has already used the number.
   var createWrite: APIWrite {
     let apps = apps.sorted { $0.key < $1.key }.map { id, app -> JSONValue in
       [
@@ -28,7 +28,7 @@ extension Deployment {
 
   var status: JSONValue { ["phase": .string(phase.rawValue), "stepsDone": .integer(stepsDone)] }
 
-  /// Reads a stored object, and throws if it is none that `createWrite` makes.
+  /// Decodes a stored object. Throws unless it has the format that `createWrite` writes.
   init(object: JSONValue) throws(MarathonError) {
     func require<Value>(_ value: Value?, _ path: String) throws(MarathonError) -> Value {
       guard let value else { throw .invalid(path, "is missing or invalid") }

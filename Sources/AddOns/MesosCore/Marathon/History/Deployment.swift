@@ -2,20 +2,20 @@ import Base
 import JSON
 import KubeClientCore
 
-/// One change of the tree, and the steps that carry it out. This is Marathon's sense of the word.
+/// A Marathon deployment: one change to the app tree, and the steps that execute it.
 ///
-///     Running -> Succeeded      the tasks of each step, one step after another, are as defined
+///     Running -> Succeeded      the tasks of each step, in order, match their definitions
 ///             -> Cancelled      by a user, or by a forced deployment of one of its apps
 struct Deployment: Equatable {
   let number: Int
   let version: WallTime
-  /// These have the new state of all that changes. A nil stands for a removal.
+  /// The new state of each changed app and group. Nil means removal.
   var apps: [PathID: App?] = [:]
   var groups: [PathID: Group?] = [:]
   var steps: [[Action]] = []
-  /// The deployments of these ids were cancelled for this one.
+  /// The IDs of the deployments that this deployment cancelled.
   var cancels: [String] = []
-  /// The pods of these names are the ones to go as their apps shrink.
+  /// The names of the pods to delete when their apps scale down.
   var kills: [String] = []
   var caller = Caller()
   var phase = Phase.running
@@ -41,7 +41,8 @@ struct Deployment: Equatable {
     var json: JSONValue { ["action": .string(kind.rawValue), "app": .text(app)] }
   }
 
-  /// The id is also the name of the object. Its leading zeros make kubectl list them in order.
+  /// The ID, which is also the object's name. Its leading zeros make kubectl list deployments in
+  /// order.
   var id: String {
     "deployment-" + String(repeating: "0", count: max(8 - "\(number)".count, 0)) + "\(number)"
   }
@@ -52,7 +53,7 @@ struct Deployment: Equatable {
 
   var stepsJSON: [JSONValue] { steps.map { ["actions": .array($0.map(\.json))] } }
 
-  /// This is the form of `/v2/deployments`.
+  /// The representation in `/v2/deployments`.
   var json: JSONValue {
     [
       "id": .string(id), "version": .time(version), "affectedApps": .texts(apps.keys.sorted()),
@@ -69,7 +70,7 @@ struct Deployment: Equatable {
 }
 
 extension Deployment {
-  /// Plans a draft: removed apps stop first, and each other one follows those that it depends on.
+  /// Plans a draft: removed apps stop first, and every other app follows its dependencies.
   init(number: Int, of draft: Draft) throws(MarathonError) {
     self.init(number: number, version: draft.version)
     apps = Self.changes(from: draft.original.apps, to: draft.tree.apps)

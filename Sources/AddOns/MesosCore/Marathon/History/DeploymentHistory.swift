@@ -1,12 +1,13 @@
 import Base
 
-/// The deployments in their order. They are all the state there is: the tree at any version is
-/// the sum of their changes up to it.
+/// The deployments in order. They are the complete state: the tree at any version results from
+/// applying their changes up to that version.
 struct DeploymentHistory {
   let deployments: [Deployment]
   let running: [Deployment]
   let tree: Tree
-  /// The first so many deployments are old, and some between them may have been deleted.
+  /// The number of deployments that are older than the retention limit. Some between them may have
+  /// been deleted.
   private let oldCount: Int
 
   init(_ stored: [Deployment] = [], limit: Int = MarathonLimits.deploymentsRetained) {
@@ -25,7 +26,8 @@ struct DeploymentHistory {
 
   var nextNumber: Int { (deployments.last?.number ?? 0) + 1 }
 
-  /// Begins the next version, which is later than the last even if the clock was set back.
+  /// Starts a draft of the next version, which is later than the last even if the clock was set
+  /// back.
   func draft(at now: WallTime) -> Draft {
     let earliest = WallTime(milliseconds: (deployments.last?.version.milliseconds ?? 0) + 1)
     return Draft(from: tree, version: max(now, earliest))
@@ -74,8 +76,8 @@ struct DeploymentHistory {
     return past
   }
 
-  /// These old deployments can be deleted, in any order, without changing any version that is kept
-  /// or the way back from a deployment that still runs.
+  /// The old deployments that can be deleted, in any order, without affecting a retained version or
+  /// the rollback of a running deployment.
   var obsolete: [Deployment] {
     let old = deployments.prefix(oldCount)
     let needed = Self.needed(among: old, for: \.apps).union(Self.needed(among: old, for: \.groups))
@@ -88,7 +90,7 @@ struct DeploymentHistory {
     var needed: Set<Int> = []
     var latest: [PathID: Int] = [:]
     for deployment in old {
-      // A removal matters only while an earlier deployment has what it removes.
+      // A removal is needed only while an earlier deployment contains the removed item.
       for (id, value) in changes(deployment) where value != nil || latest[id] != nil {
         let earlier = latest.updateValue(deployment.number, forKey: id)
         if let earlier, deployment.phase == .running { needed.insert(earlier) }

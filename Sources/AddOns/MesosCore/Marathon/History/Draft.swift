@@ -40,7 +40,8 @@ struct Draft {
     try insert(App(definition: tree.app(id).definition, version: version, taskVersion: version))
   }
 
-  /// Puts an app into the tree. An earlier version keeps those of its tasks that still run.
+  /// Inserts an app into the tree. Restoring an earlier version keeps its tasks that are still
+  /// running.
   mutating func insert(_ app: App) throws(MarathonError) {
     if tree.groups[app.id] != nil {
       guard app.id != .root, tree.apps(within: app.id).isEmpty else {
@@ -58,7 +59,7 @@ struct Draft {
     }
   }
 
-  /// Removes an app, or a group with all that is in it.
+  /// Removes an app, or a group and its contents.
   mutating func remove(_ id: PathID) {
     guard tree.apps.removeValue(forKey: id) == nil else { return }
     tree.apps = tree.apps.filter { !id.contains($0.key) }
@@ -67,7 +68,7 @@ struct Draft {
 
   // MARK: - Groups
 
-  /// Creates or changes a group. Each list that the request has replaces the group's own.
+  /// Creates or changes a group. Each list in the request replaces the group's existing list.
   mutating func putGroup(_ id: PathID, _ group: MarathonField) throws(MarathonError) {
     group.allow("id", "version")
     group["pods"].unsupported("create pods with kubectl")
@@ -113,7 +114,7 @@ struct Draft {
     return id
   }
 
-  /// Brings the chosen apps and groups back to what they were in an earlier tree.
+  /// Restores the selected apps and groups from an earlier tree.
   mutating func restore(from earlier: Tree, where isSelected: (PathID) -> Bool)
     throws(MarathonError)
   {

@@ -5,7 +5,7 @@ import JSON
 struct App: Equatable {
   let definition: AppDefinition
   var version: WallTime
-  /// The tasks were last replaced for this version. Later ones have only scaled the app.
+  /// The version at which the tasks were last replaced. Later versions have only scaled the app.
   var taskVersion: WallTime
 
   var id: PathID { definition.id }
@@ -19,7 +19,7 @@ struct App: Equatable {
 }
 
 struct Group: Equatable {
-  /// These paths may be relative.
+  /// The IDs of the dependencies, which may be relative.
   var dependencies: [String] = []
 }
 
@@ -42,7 +42,7 @@ struct Tree: Equatable {
     apps.keys.filter(id.contains).sorted().compactMap { apps[$0] }
   }
 
-  /// Gives each app a rank above those of all apps that it depends on. Refuses a cycle.
+  /// Assigns each app a rank above those of all its dependencies. Throws if there is a cycle.
   func ranks() throws(MarathonError) -> [PathID: Int] {
     var ranks: [PathID: Int] = [:]
     var trail: [PathID] = []
@@ -74,7 +74,8 @@ struct Tree: Equatable {
       + app.id.ancestors.flatMap { resolve(groups[$0]?.dependencies ?? [], from: $0) }
   }
 
-  /// People name a sibling both `../db` and `db`, so a path is also tried from the parent.
+  /// Resolves dependency paths. Users write a sibling as both `../db` and `db`, so a path is also
+  /// tried from the parent.
   private func resolve(_ paths: [String], from id: PathID) -> [PathID] {
     paths.compactMap { path in
       [id, id.parent].compactMap { PathID(path, in: $0) }.first {

@@ -13,7 +13,7 @@ struct AppTask {
     case killing = "TASK_KILLING"
   }
 
-  /// Fails for a pod of no app, and for one that has ended for good.
+  /// Returns nil for a pod that belongs to no app or has terminated.
   init?(_ pod: JSONValue) {
     guard let app = pod.appID, !["Failed", "Succeeded"].contains(pod["status"]?["phase"]?.string)
     else { return nil }
@@ -24,7 +24,7 @@ struct AppTask {
   var id: String { app.taskPrefix + pod.name }
   var address: ObjectAddress { FollowedCollection.taskPods.address(of: pod.name) }
   var node: String? { pod["spec"]?["nodeName"]?.string }
-  /// Clients join a task's host and ports, so this is the pod's own address.
+  /// The pod's IP address, because clients combine a task's host with its ports.
   var host: String? { pod["status"]?["podIP"]?.string }
   var stagedAt: WallTime? { pod["metadata"]?["creationTimestamp"]?.time }
   var startedAt: WallTime? { container["state"]?["running"]?["startedAt"]?.time }
@@ -54,14 +54,14 @@ struct AppTask {
 
   var readinessChangedAt: WallTime? { pod.condition("Ready")["lastTransitionTime"]?.time }
 
-  // MARK: - Trouble
+  // MARK: - Failures
 
   struct Failure: Equatable {
     let time: WallTime
     let message: String
   }
 
-  /// This tells of the last end of the task's program, or else of why it cannot start.
+  /// The last exit of the task's program, or else the reason why it cannot start.
   var failure: Failure? {
     guard let end = container["state"]?["terminated"] ?? container["lastState"]?["terminated"],
       let time = end["finishedAt"]?.time
@@ -74,17 +74,18 @@ struct AppTask {
     return Failure(time: time, message: words.joined(separator: ": "))
   }
 
-  /// This says what the scheduler or the agent waits for.
+  /// The reason why the scheduler or the node agent is waiting.
   var waitingReason: String? {
     (waiting["message"] ?? pod.condition("PodScheduled")["message"])?.string
   }
 
-  /// The agent is pausing between two attempts to start the task.
+  /// Whether the task is in backoff between two start attempts.
   var isDelayed: Bool {
     ["CrashLoopBackOff", "ImagePullBackOff", "ErrImagePull"].contains(waiting["reason"]?.string)
   }
 
-  /// The agent names the length of its pause only in words, such as "back-off 20s restarting".
+  /// Returns the remaining backoff. The node agent reports it only in a message, such as "back-off
+  /// 20s restarting".
   func delaySeconds(after now: WallTime) -> Int {
     let words = (waiting["message"]?.string ?? "").split(byte: " ")
     guard isDelayed, let failure, words.count > 1, let pause = Duration(goText: String(words[1]))
@@ -94,7 +95,7 @@ struct AppTask {
 
   private var waiting: JSONValue { container["state"]?["waiting"] ?? [:] }
 
-  /// This is the status of the task's container, or that of the fetcher once it has failed.
+  /// The status of the task's container, or of the fetcher if that has failed.
   private var container: JSONValue {
     if pod.condition("Initialized")["status"] == "False",
       let fetcher = pod["status"]?["initContainerStatuses"]?[0], fetcher["state"]?["waiting"] != nil

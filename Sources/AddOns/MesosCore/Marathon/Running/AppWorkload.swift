@@ -7,7 +7,7 @@ struct AppWorkload {
   let app: App
   private(set) var objects: [Object] = []
 
-  /// The labels and annotations by which the objects and their pods are known again.
+  /// The labels and annotations that identify the objects and their pods.
   enum MetadataKey {
     static let app = "marathon.keelson.dev/app"
     static let id = "marathon.keelson.dev/id"
@@ -24,7 +24,8 @@ struct AppWorkload {
     var address: ObjectAddress { collection.address(of: name) }
     var write: APIWrite { .apply(address, fields, manager: "marathon") }
 
-    /// Tells whether these fields were the last to be applied, and nobody has scaled it since.
+    /// Returns whether these fields were the last to be applied, and the object has not been scaled
+    /// since.
     func isApplied(to stored: JSONValue) -> Bool {
       stored.annotation(MetadataKey.digest) == fields.annotation(MetadataKey.digest)
         && stored["spec"]?["replicas"] == fields["spec"]?["replicas"]
@@ -82,10 +83,10 @@ struct AppWorkload {
     }
   }
 
-  // MARK: - The pod
+  // MARK: - Pod template
 
   private func template(defaultImage: String) -> JSONValue {
-    // Constraints count the tasks of one version, or UNIQUE would leave no room for an upgrade.
+    // Constraints count only the tasks of one version. Otherwise UNIQUE would block an upgrade.
     let labels = selector.replacing([MetadataKey.version: .text(app.taskVersion.milliseconds)])
     let ports = task.ports.map { "\($0.container)" }.joined(separator: ",")
     let sandbox: JSONValue = ["name": "sandbox", "emptyDir": [:]]

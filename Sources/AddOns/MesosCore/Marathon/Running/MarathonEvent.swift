@@ -12,21 +12,21 @@ public struct MarathonEvent: Sendable {
     self.fields = fields
   }
 
-  /// Tells that a reader of the events has come or gone.
+  /// Creates the event for a client that attached to or detached from the event stream.
   public init(reader address: String, isAttached: Bool) {
     self.init(
       isAttached ? "event_stream_attached" : "event_stream_detached",
       ["remoteAddress": .string(address)])
   }
 
-  /// Returns the event as a server-sent one (HTML Living Standard §9.2).
+  /// Encodes the event as a server-sent event (HTML Living Standard §9.2).
   public func encoded(at now: WallTime) -> Bytes {
     let data = fields.replacing(["eventType": .string(type), "timestamp": .time(now)])
     return Bytes("event: \(type)\r\ndata: \(data.canonical.text())\r\n\r\n")
   }
 }
 
-/// Events are the differences between two reports, so they also tell of what kubectl does.
+/// Events are the differences between two reports, so they also cover changes made with kubectl.
 extension MarathonReport {
   func events(since old: MarathonReport) -> [MarathonEvent] {
     let running = Dictionary(old.view.history.running.map { ($0.number, $0) }) { $1 }
@@ -101,7 +101,8 @@ extension Deployment {
       ? [MarathonEvent(type, ["plan": plan, "currentStep": stepsJSON[index]])] : []
   }
 
-  /// The two trees are only named, which keeps events small. Older clients fail without them.
+  /// The deployment plan. It has only the IDs of the two trees, which keeps events small. Older
+  /// clients fail without them.
   private var plan: JSONValue {
     [
       "id": .string(id), "version": .time(version), "steps": .array(stepsJSON),

@@ -25,7 +25,7 @@ struct MarathonReport {
     ])
   }
 
-  /// Describes a group and all that is in it, as it is at the end of `history`.
+  /// Describes a group and its contents at the latest version of `history`.
   func group(_ id: PathID, in history: DeploymentHistory, describing app: (App) -> JSONValue)
     -> JSONValue
   {
@@ -47,7 +47,8 @@ struct MarathonReport {
 
   // MARK: - Tasks
 
-  /// A pod without a node is no task to Marathon, but a part of the queue.
+  /// Returns an app's scheduled tasks. In Marathon, a pod without a node is part of the queue, not
+  /// a task.
   func placedTasks(of id: PathID) -> [AppTask] {
     view.tasks[id, default: []].filter { $0.node != nil }
   }
@@ -117,7 +118,7 @@ struct MarathonReport {
   }
 
   private func statistics(of app: App, _ tasks: [AppTask]) -> JSONValue {
-    // A pod's times are whole seconds.
+    // A pod's timestamps have a resolution of one second.
     let scaled = WallTime(milliseconds: app.version.milliseconds / 1000 * 1000)
     return [
       "totalSummary": statistics(of: tasks),
@@ -138,9 +139,9 @@ struct MarathonReport {
     return ["stats": ["counts": counts(of: tasks), "lifeTime": lifeTime]]
   }
 
-  // MARK: - The queue
+  // MARK: - Launch queue
 
-  /// These are the apps that lack tasks, each with what holds its tasks up.
+  /// The apps that lack tasks, each with the reasons why its tasks are blocked.
   var queue: [JSONValue] {
     view.tree.apps(within: .root).map(queueEntry).filter { !$0.isNull }
   }

@@ -3,11 +3,11 @@ import JSON
 import KubeClientCore
 
 extension MarathonView {
-  /// Decides which writes bring the objects to the tree, and the deployments to their next step.
+  /// Returns the writes that make the objects match the tree, and advance the deployments.
   func reconcile() -> ControllerStep {
     var step = ControllerStep()
     guard corruption == nil else { return step }
-    // An app stays as it is until its step has come.
+    // An app is not changed until its step is reached.
     let waiting = Set(
       history.running.flatMap { $0.steps.dropFirst($0.stepsDone + 1).joined().map(\.app) })
     let writes = writesByApp().filter { !waiting.contains($0.key) }
@@ -42,7 +42,8 @@ extension MarathonView {
         writes[id, default: []].append(.delete(address))
       }
     }
-    // A ReplicaSet drops unready pods before the chosen ones, which may thus outlast the scaling.
+    // A ReplicaSet deletes unready pods before the selected ones, which may therefore survive the
+    // scale-down.
     for name in history.running.flatMap(\.kills) {
       guard let task = cache.object(of: .taskPods, named: name).flatMap(AppTask.init),
         task.state != .killing, hasScaledDown(task.app)
@@ -52,7 +53,8 @@ extension MarathonView {
     return writes
   }
 
-  /// A claim stays as long as its app, so that a mistaken update can be rolled back with the data.
+  /// Returns whether an object is still needed. A claim is retained as long as its app, so that a
+  /// bad update can be rolled back with the data.
   private func isNeeded(_ address: ObjectAddress, by id: PathID) -> Bool {
     guard let workload = workloads[id] else { return false }
     return address.kind == "PersistentVolumeClaim"
@@ -64,7 +66,7 @@ extension MarathonView {
       ?? 0
   }
 
-  /// Returns whether the app has just the tasks that it should have, and all of them are ready.
+  /// Returns whether the app has exactly its desired tasks, and all of them are ready.
   private func hasConverged(_ id: PathID) -> Bool {
     let tasks = tasks[id, default: []]
     guard let app = tree.apps[id] else { return tasks.isEmpty }

@@ -3,17 +3,18 @@ import ControllerRuntimeCore
 import JSON
 import KubeClientCore
 
-/// The objects of the add-on's namespace at one moment, in Marathon's terms.
+/// A snapshot of the objects in the add-on's namespace, in Marathon's terms.
 struct MarathonView {
-  /// This image fetches artifacts, and runs an app that names none.
+  /// The image that fetches artifacts, and runs apps that specify no image.
   let defaultImage: String
   private(set) var cache = ControllerCache()
   private(set) var history = DeploymentHistory()
   private(set) var workloads: [PathID: AppWorkload] = [:]
   private(set) var tasks: [PathID: [AppTask]] = [:]
-  /// This names a deployment that cannot be read. Without it the tree is wrong, so nothing is done.
+  /// An error message about a deployment that cannot be decoded. The tree is incorrect without it,
+  /// so nothing is changed.
   private(set) var corruption: String?
-  /// The deployments that have been read lie here by name and resource version.
+  /// The decoded deployments, by name and resource version.
   private var parsed: [String: Deployment] = [:]
 
   init(defaultImage: String) { self.defaultImage = defaultImage }
@@ -51,7 +52,7 @@ struct MarathonView {
     cache.object(of: object.collection, named: object.name)
   }
 
-  /// Returns the write that stores a deployment's progress, or none if that is stored already.
+  /// Returns the write that stores a deployment's progress, or none if it is unchanged.
   func statusWrites(_ deployment: Deployment) -> [APIWrite] {
     guard let stored = cache.object(of: .history, named: deployment.id),
       stored["status"] != deployment.status
@@ -69,8 +70,7 @@ extension FollowedCollection {
     "v1", "Pod", namespace: Marathon.namespace, label: AppWorkload.MetadataKey.app)
 }
 
-/// The parts of a Kubernetes object.
 extension JSONValue {
-  /// The object belongs to this app.
+  /// The ID of the app that owns the object.
   var appID: PathID? { annotation(AppWorkload.MetadataKey.id).flatMap { PathID($0) } }
 }

@@ -1,7 +1,7 @@
 /// Chooses the framework that is offered a node's free resources.
 ///
-/// It is the one with the lowest dominant share: Ghodsi et al., "Dominant Resource Fairness",
-/// NSDI 2011. As in Mesos, demands are not known, and an open offer counts toward the share.
+/// It chooses the lowest dominant share: Ghodsi et al., "Dominant Resource Fairness", NSDI 2011. As
+/// in Mesos, demand is not known, and an open offer counts toward the share.
 struct Allocator {
   let pool: Resources
   var candidates: [Candidate]
@@ -9,16 +9,18 @@ struct Allocator {
   /// A framework that wants offers.
   struct Candidate {
     let id: String
-    /// This is the sum of its tasks and open offers.
+    /// The total resources of the framework's tasks and open offers.
     var allocated = Resources.zero
-    /// It has declined so much of these nodes, and is asked again only if there is more.
+    /// The resources that the framework has declined, by node. It gets another offer only if more
+    /// are free.
     var declined: [String: Resources] = [:]
-    /// It has let its last offer expire. Such frameworks come last, since two of them with low
-    /// shares would otherwise pass the pool to and fro for ever.
+    /// Whether the framework let its last offer expire. Idle frameworks come last, because two of
+    /// them with low shares would otherwise alternate forever.
     var isIdle = false
   }
 
-  /// Returns the framework that gets the offer, or nil if it is too small or all have refused it.
+  /// Returns the framework that gets the offer, or nil if the offer is too small or all frameworks
+  /// have declined it.
   mutating func allocate(_ free: Resources, on node: String) -> String? {
     guard free.covers(OfferLimits.offerMin) else { return nil }
     let eligible = candidates.indices.filter { candidates[$0].declined[node]?.covers(free) != true }

@@ -1,16 +1,17 @@
 import Base
 import Objects
 
-/// The room of a node, after all that pods, tasks and offers have taken.
+/// The capacity of a node that is not used by pods, tasks or offers.
 struct FreeNodeCapacity {
   let node: ObjectMeta
   private(set) var free: Resources
   private var podsLeft: Int64
   private var offered = Resources.zero
-  /// A reservation is on its way out. Its room is awaited, or offers would get ever smaller.
+  /// Whether a reservation is being deleted. Offers wait for its capacity, or they would become
+  /// ever smaller.
   private var isReleasing = false
 
-  /// Returns the nodes whose free room may be offered now, by name.
+  /// Returns the nodes whose free capacity may be offered now, sorted by name.
   static func offerable(
     in cluster: OfferObjects, pods: [ObservedPod], beside frameworks: [Framework], now: WallTime
   ) -> [FreeNodeCapacity] {

@@ -10,7 +10,7 @@ struct Resources: Hashable, AdditiveArithmetic {
 
   static func - (left: Resources, right: Resources) -> Resources { left.combined(right, by: -) }
 
-  /// This is the most that can be offered of these amounts: whole mebibytes, and nothing negative.
+  /// The largest amounts that can be offered: rounded down to mebibytes, and not negative.
   var offerable: Resources {
     Resources(
       cpuMilli: cpuMilli, memoryBytes: (memoryBytes >> 20) << 20, diskBytes: (diskBytes >> 20) << 20

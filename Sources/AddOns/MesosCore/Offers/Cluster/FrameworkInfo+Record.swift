@@ -2,7 +2,7 @@ import JSON
 
 /// A framework is recorded as the data of a ConfigMap.
 extension FrameworkInfo {
-  /// Fails for data of another version, and for data that is damaged.
+  /// Returns nil if the data has another version or is invalid.
   init?(recordData data: JSONValue) {
     guard data["version"] == "1", let name = data["name"]?.string, let user = data["user"]?.string,
       let role = data["role"]?.string, let seconds = UInt32(data["failoverSeconds"]?.string ?? "")

@@ -1,11 +1,11 @@
 import JSON
 import KubeClientCore
 
-/// Makes the objects of one framework: its record, and the pods of its offers and tasks.
+/// Builds the objects of one framework: its record, and the pods of its offers and tasks.
 struct Manifests {
   let framework: String
   let cluster: OfferObjects
-  /// A task that names no image runs in this one.
+  /// The image for tasks that specify none.
   let defaultImage: String
 
   func record(of info: FrameworkInfo) -> APIWrite {
@@ -14,8 +14,9 @@ struct Manifests {
       ["metadata": metadata(), "data": info.recordData], manager: "offers")
   }
 
-  /// The pod only holds room. Its image does not exist, so no container is ever started; the
-  /// command is for nodes that run pods as processes. The host's network saves it an address.
+  /// Returns the write that creates a pod that only reserves capacity. Its image does not exist, so
+  /// no container ever starts; the command is for nodes that run pods as processes. It uses the
+  /// host network so that it needs no IP address.
   func reservation(for offer: Offer) -> APIWrite {
     let container: JSONValue = [
       "name": "reservation", "image": "keelson.invalid/reservation", "imagePullPolicy": "Never",
@@ -64,7 +65,8 @@ struct Manifests {
     ]
   }
 
-  /// An affinity, unlike `nodeName`, leaves the scheduler as the only one that gives room away.
+  /// Pins a pod to a node. Unlike `nodeName`, an affinity ensures that only the scheduler allocates
+  /// capacity.
   private func pinned(_ spec: JSONValue, to node: String) -> JSONValue {
     let name: JSONValue = ["key": "metadata.name", "operator": "In", "values": [.string(node)]]
     let required: JSONValue = ["nodeSelectorTerms": [["matchFields": [name]]]]

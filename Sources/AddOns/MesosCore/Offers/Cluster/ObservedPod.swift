@@ -3,7 +3,7 @@ import JSON
 import KubeClientCore
 import Objects
 
-/// A pod as the add-on sees it: a reservation, a task or an ordinary one.
+/// A pod as the add-on sees it: a reservation, a task or an ordinary pod.
 struct ObservedPod {
   let meta: ObjectMeta
   let info: PodSummary
@@ -20,7 +20,7 @@ struct ObservedPod {
     status = pod["status"] ?? .null
   }
 
-  /// An ordinary pod has no framework.
+  /// The ID of the pod's framework, or nil for an ordinary pod.
   var framework: String? {
     let isOurs = [OfferNames.ownNamespace, OfferNames.taskNamespace].contains(meta.namespace)
     return isOurs ? meta.labels[OfferNames.frameworkLabel] : nil
@@ -36,7 +36,7 @@ struct ObservedPod {
   /// and the scheduler orders the pods of one second by name.
   var endOfCreationSecond: WallTime? { meta.creationTime?.adding(seconds: 1) }
 
-  /// The scheduler has found no room for the pod, and gives this reason.
+  /// The scheduler's message, if the pod is unschedulable.
   var unschedulableReason: String? {
     status["conditions"]?.array?.first { $0["reason"] == "Unschedulable" }?["message"]?.string
   }

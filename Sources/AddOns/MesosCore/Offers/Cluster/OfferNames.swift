@@ -1,8 +1,8 @@
 import KubeClientCore
 
-/// The names under which the add-on `offers` keeps its objects.
+/// The namespaces, labels and other names that the add-on `offers` uses.
 public enum OfferNames {
-  /// Reservations and the records of frameworks lie here, where frameworks have no rights.
+  /// The namespace of reservations and framework records. Frameworks have no permissions in it.
   public static let ownNamespace = "keelson-offers"
   public static let taskNamespace = "mesos"
   public static let offerPriorityClass = "mesos-offer"

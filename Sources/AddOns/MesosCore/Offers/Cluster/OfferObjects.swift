@@ -3,14 +3,15 @@ import JSON
 import KubeClientCore
 import Objects
 
-/// The objects that one decision looks at, each kind by name.
+/// The objects that one decision uses, each kind by name.
 struct OfferObjects {
   private(set) var records: [String: FrameworkInfo] = [:]
   private(set) var reservations: [String: ObservedPod] = [:]
   private(set) var taskPods: [String: ObservedPod] = [:]
-  /// These nodes take pods that tolerate nothing.
+  /// The nodes that accept pods without tolerations.
   private(set) var openNodes: [String: (meta: ObjectMeta, facts: NodeSummary)] = [:]
-  /// Shares are fractions of this sum over all nodes that are open or have tasks.
+  /// The total resources of all nodes that are schedulable or have tasks. Shares are fractions of
+  /// it.
   private(set) var pool = Resources.zero
   private let cache: ControllerCache
 

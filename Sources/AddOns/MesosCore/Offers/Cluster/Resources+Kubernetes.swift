@@ -9,7 +9,7 @@ extension Resources {
       diskBytes: min(amounts.ephemeralStorageBytes, OfferLimits.amountMax))
   }
 
-  /// These are the amounts as a container's requests or limits, without those that are zero.
+  /// The amounts as a container's requests or limits, omitting zero amounts.
   var quantities: JSONValue {
     let all = [
       ("cpu", Quantity(milli: cpuMilli)), ("memory", Quantity(memoryBytes, format: .binarySI)),

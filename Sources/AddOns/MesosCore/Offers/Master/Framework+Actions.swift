@@ -1,7 +1,8 @@
 import Base
 import Objects
 
-/// A framework's calls change only its value. The next decision makes the cluster follow.
+/// A framework's calls change only its in-memory state. The next decision applies the change to the
+/// cluster.
 extension Framework {
   mutating func perform(_ action: SchedulerCall.Action, now: WallTime) {
     switch action {
@@ -27,7 +28,8 @@ extension Framework {
     }
   }
 
-  /// Keeps the resources from this framework for at least a second, so that others get a turn.
+  /// Filters the resources for this framework for at least a second, so that other frameworks get
+  /// offers.
   mutating func decline(_ offer: Offer, seconds: Int64, now: WallTime) {
     filters[offer.node] = (offer.resources, now.adding(seconds: max(seconds, 1)))
   }
@@ -54,7 +56,8 @@ extension Framework {
     filters[node] = (unused, now.adding(seconds: refuseSeconds))
   }
 
-  /// Returns the tasks that the offers have room for, and tells the framework of each other one.
+  /// Returns the tasks that fit in the offers, and sends the framework an update for each other
+  /// task.
   private mutating func launch(_ requested: [TaskInfo], on accepted: [Offer], now: WallTime)
     -> [MesosTask]
   {

@@ -2,7 +2,8 @@ import Base
 import KubeClientCore
 import Objects
 
-/// A framework follows its objects in the cluster, and names the writes that they still need.
+/// Updates a framework from its objects in the cluster, and determines the writes that they still
+/// need.
 extension Framework {
   mutating func observe(_ cluster: OfferObjects, now: WallTime) {
     if cluster.records[id] != nil { isRecorded = true }
@@ -40,7 +41,7 @@ extension Framework {
     return nil
   }
 
-  /// Returns the writes that a restart would lose, by the name of their object.
+  /// Returns the writes for changes that a restart would lose, by object name.
   func pendingWrites(_ manifests: Manifests) -> [String: APIWrite] {
     var writes: [String: APIWrite] = [:]
     if manifests.cluster.records[id] != info { writes[id] = manifests.record(of: info) }
@@ -54,8 +55,8 @@ extension Framework {
     return writes
   }
 
-  /// Learns that the API has made a task's pod or has refused it, for instance by a quota. The pod
-  /// is never made again, even if it is deleted before a decision has seen it.
+  /// Records that the API server created a task's pod or rejected it, for example because of a
+  /// quota. The pod is never created again, even if it is deleted before a decision has seen it.
   mutating func launchFinished(ofPod name: String, rejection: String?) {
     guard let task = tasks.values.first(where: { $0.podName == name && $0.launch != nil }) else {
       return

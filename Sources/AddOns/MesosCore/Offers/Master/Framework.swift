@@ -7,16 +7,16 @@ struct Framework {
   var info: FrameworkInfo
   var connection: Connection
   var random: PRNG
-  /// Its record has been seen in the cluster.
+  /// Whether the framework's record has been observed in the cluster.
   var isRecorded = false
   var isSuppressed = false
-  /// It has let an offer expire, and has answered none since.
+  /// Whether the framework let an offer expire, and has not responded to any since.
   var isIdle = false
   var offers: [Offer] = []
   var tasks: [String: MesosTask] = [:]
-  /// It has declined these resources, by node.
+  /// The resources that the framework has declined, by node.
   var filters: [String: (resources: Resources, expiry: WallTime)] = [:]
-  /// These events are sent at the end of the next decision.
+  /// The events to send at the end of the next decision.
   var events: [SchedulerEvent] = []
 
   enum Connection {
@@ -35,7 +35,7 @@ struct Framework {
     return subscription
   }
 
-  /// This is nil if the framework wants no offers.
+  /// The framework as an allocation candidate, or nil if it must not get offers.
   var candidate: Allocator.Candidate? {
     guard subscription != nil, isRecorded, !isSuppressed else { return nil }
     let used = tasks.values.filter { !$0.status.isTerminal }.map(\.resources)
@@ -45,7 +45,7 @@ struct Framework {
       declined: filters.mapValues(\.resources), isIdle: isIdle)
   }
 
-  /// Something is due at each of these times, even if nothing else happens.
+  /// The times at which the framework needs a decision, even without any other event.
   var dueTimes: [WallTime] {
     var times = offers.map(\.expiry) + filters.values.map(\.expiry)
     times += tasks.values.filter { $0.status.state == .staging }.map(\.placementDeadline)
@@ -56,7 +56,7 @@ struct Framework {
     }
   }
 
-  /// Begins a new stream, which inherits only the updates that were not acknowledged.
+  /// Starts a new stream, which inherits only the unacknowledged updates.
   mutating func connect(_ subscription: Subscription, now: WallTime) {
     disconnect(now: now)
     connection = .connected(subscription)
@@ -81,7 +81,8 @@ struct Framework {
     subscription.heartbeatTime = now.adding(seconds: OfferLimits.heartbeatSeconds)
     connection = .connected(subscription)
     defer { events = [] }
-    // A client that reads by lines, as `mesoshttp` does, sees a record only when the next begins.
+    // A client that reads by lines, such as `mesoshttp`, sees a record only when the next one
+    // starts.
     return events + [.heartbeat]
   }
 }

@@ -2,11 +2,12 @@ public import Base
 import Objects
 
 extension Master {
-  /// Frameworks recognize these two errors by Mesos' exact words.
+  /// Frameworks recognize these two errors by the exact Mesos message.
   static let removed = "Framework has been removed"
   private static let failedOver = "Framework failed over"
 
-  /// Takes the body of a POST and its header `Mesos-Stream-Id`. A decision must follow.
+  /// Handles the body of a POST and its header `Mesos-Stream-Id`. The caller must reconcile
+  /// afterwards.
   public mutating func receive(
     _ body: Bytes, as call: CallID, from user: String, streamID: String?, now: WallTime
   ) {
@@ -35,7 +36,7 @@ extension Master {
     }
   }
 
-  /// Learns that a caller has left. A decision must follow.
+  /// Handles a closed connection. The caller must reconcile afterwards.
   public mutating func closed(_ call: CallID, now: WallTime) {
     pendingCalls.removeAll { $0.call == call }
     guard let id = frameworks.first(where: { $1.subscription?.call == call })?.key else { return }

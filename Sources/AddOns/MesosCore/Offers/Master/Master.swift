@@ -5,21 +5,22 @@ public import KubeClientCore
 import Objects
 public import ReconcilerKit
 
-/// Tells apart the HTTP requests that a `Master` has yet to answer.
+/// Identifies an HTTP request to which a `Master` has not responded yet.
 public typealias CallID = UInt64
 
-/// Mesos' master as a value: calls and the cluster's objects go in, answers and writes come out.
+/// The Mesos master as a state machine without I/O. Its inputs are calls and cluster objects, and
+/// its outputs are responses and writes.
 ///
-/// Frameworks and tasks are read from their objects at the first decision. Offers and filters end
-/// with the process, as they do when a master of Mesos fails over.
+/// Frameworks and tasks are recovered from their objects in the first decision. Offers and filters
+/// are lost when the process exits, as in a Mesos master failover.
 public struct Master: Controller {
   public let collections: [FollowedCollection] = [.namespaces, .nodes, .pods, .records]
   var frameworks: [String: Framework] = [:]
-  /// These calls are answered once the cluster holds what they have asked for.
+  /// The calls that get their response once their changes are stored in the cluster.
   var pendingCalls: [(call: CallID, framework: String, deadline: WallTime)] = []
   var effects: [Effect] = []
   var random: PRNG
-  /// Calls are refused until the frameworks and tasks have been read.
+  /// Whether the frameworks and tasks have been recovered. Calls are rejected until then.
   public private(set) var hasRecovered = false
   private let defaultImage: String
 
@@ -30,13 +31,13 @@ public struct Master: Controller {
     case endStream(CallID)
   }
 
-  /// Names are drawn from the seed, so each process needs another.
+  /// Names are generated from `seed`, so each process needs a different seed.
   public init(defaultImage: String, seed: UInt64) {
     self.defaultImage = defaultImage
     random = PRNG(seed: seed)
   }
 
-  /// Returns the effects that calls and decisions have had since the last time, in order.
+  /// Removes and returns the effects of calls and decisions, in order.
   public mutating func takeEffects() -> [Effect] {
     defer { effects = [] }
     return effects
@@ -59,7 +60,7 @@ public struct Master: Controller {
   }
 
   public mutating func planEnded(for subject: String, of key: WorkKey, failure: APIFailure?) {
-    // Any other failure may pass, so the write is tried again.
+    // Any other failure may be transient, so the write is retried.
     guard failure == nil || [400, 403, 413, 422].contains(failure?.status) else { return }
     for id in frameworks.keys.sorted() {
       frameworks[id]?.launchFinished(ofPod: subject, rejection: failure?.description)
@@ -77,14 +78,14 @@ public struct Master: Controller {
       guard let id = pod.framework, let task = MesosTask(recovering: pod, now: now) else {
         continue
       }
-      // An ID may have been used again while the pod of its first task was still there.
+      // An ID may have been reused while the pod of its first task still existed.
       let isLeftOver = pod.info.isTerminal || pod.meta.isBeingDeleted
       if isLeftOver, frameworks[id]?.tasks[task.id] != nil { continue }
       frameworks[id]?.tasks[task.id] = task
     }
   }
 
-  /// Brings one framework up to date and sends its events, or drops it if it is over.
+  /// Updates one framework and sends its events, or removes it if it has been torn down.
   private mutating func advance(_ id: String, in cluster: OfferObjects, now: WallTime) {
     guard var framework = frameworks.removeValue(forKey: id) else { return }
     if case .disconnected(let teardownTime) = framework.connection, teardownTime <= now { return }
@@ -132,7 +133,7 @@ public struct Master: Controller {
     }
   }
 
-  /// Returns, by name, the writes that make missing objects and delete those that nobody has.
+  /// Returns the writes that create missing objects and delete orphaned ones, by object name.
   private func writes(in cluster: OfferObjects) -> [String: APIWrite] {
     var writes: [String: APIWrite] = [:]
     var desired: Set<String> = []

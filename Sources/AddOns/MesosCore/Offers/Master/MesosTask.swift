@@ -1,20 +1,21 @@
 import Base
 import Objects
 
-/// A task, from its launch until the framework has acknowledged its end.
+/// A task, from its launch until the framework has acknowledged its terminal status.
 ///
-/// Its status follows its pod, which stays that long, so that a restart can tell of the end again.
+/// Its status follows its pod, which is retained until then, so that the terminal status can be
+/// sent again after a restart.
 struct MesosTask {
   let id: String
   let podName: String
   let node: String
   let resources: Resources
   let placementDeadline: WallTime
-  /// The pod is still to be made from this.
+  /// The spec from which the pod must still be created, or nil.
   var launch: TaskSpec?
   var isKillRequested = false
   var status = TaskStatus(state: .staging)
-  /// No further update is sent while this one is not acknowledged.
+  /// The unacknowledged update. No further update is sent until it is acknowledged.
   var update: Update?
   var acknowledged = TaskStatus.State.staging
 
@@ -49,7 +50,7 @@ struct MesosTask {
     launch = nil
   }
 
-  /// Tells whether the pod has to go now. One that could not start must not start later.
+  /// Returns whether the pod must be deleted now. A pod that failed to start must not start later.
   func mustStop(_ pod: ObservedPod) -> Bool {
     (isKillRequested || status.isTerminal) && !pod.info.isTerminal && !pod.meta.isBeingDeleted
   }
@@ -58,7 +59,8 @@ struct MesosTask {
   mutating func dueUpdate(now: WallTime, random: inout PRNG) -> SchedulerEvent? {
     if update == nil, status.state != acknowledged, status.state != .staging {
       let uuid = Base64.encode(Bytes(Hex.digits(random.next())))
-      // Frameworks count running tasks, also those that were too short to be seen running.
+      // Frameworks count running tasks, including those that finished before they were seen
+      // running.
       let wasMissed = status.state == .finished && acknowledged == .staging
       update = Update(
         status: wasMissed ? TaskStatus(state: .running) : status, uuid: uuid, sendTime: now)
@@ -82,7 +84,7 @@ extension MesosTask {
       placementDeadline: now.adding(seconds: OfferLimits.placementSeconds), launch: spec)
   }
 
-  /// Fails for a pod that is not a task's.
+  /// Returns nil for a pod that does not belong to a task.
   init?(recovering pod: ObservedPod, now: WallTime) {
     guard let id = pod.meta.annotations[OfferNames.taskAnnotation],
       let node = pod.info.requirements.pinnedNode

@@ -1,13 +1,14 @@
 import Base
 
-/// Resources of one node that are held for one framework.
+/// Resources of one node that are reserved for one framework.
 ///
 ///     reserving --(the scheduler binds its pod)--> open --(ACCEPT)--> accepted
 ///
-/// The pod is deleted once the offer is forgotten. An accepted offer is kept until the pods of its
-/// tasks exist. They outrank all waiting pods, so the room passes to them and to no other.
+/// The pod is deleted when the offer is removed. An accepted offer is retained until the pods of
+/// its tasks exist. They have a higher priority than all waiting pods, so only they get the
+/// capacity.
 struct Offer {
-  /// This is also the name of the pod that holds the room.
+  /// The offer ID, which is also the name of the reservation pod.
   let id: String
   let node: String
   let nodeLabels: [String: String]

@@ -1,7 +1,7 @@
-/// The reason for which a call, or one task of it, is refused.
+/// The reason why a call, or one of its tasks, is rejected.
 struct CallError: Error, Equatable {
   let message: String
-  /// This is the HTTP status, if the whole call is refused.
+  /// The HTTP status, if the entire call is rejected.
   let status: UInt16
 
   init(_ message: String, status: UInt16 = 400) {

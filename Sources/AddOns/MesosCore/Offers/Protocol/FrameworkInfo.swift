@@ -1,11 +1,11 @@
 import JSON
 
-/// The facts of a framework that outlive its connection and the add-on's process.
+/// The properties of a framework that outlive its connection and the add-on's process.
 struct FrameworkInfo: Equatable {
   let name: String
-  /// This user of the cluster has subscribed, and no other may act for the framework.
+  /// The cluster user that subscribed. No other user may act for the framework.
   let user: String
-  /// The role is repeated in offers, and has no bearing on shares.
+  /// The role, which is repeated in offers and does not affect shares.
   var role = "*"
   /// The framework is torn down when it has been disconnected for this long.
   var failoverSeconds: Int64 = 0

@@ -8,7 +8,7 @@ extension CallError: JSONReaderError {
 }
 
 extension MessageField {
-  /// Many clients send the empty value of a field that they do not use.
+  /// Whether the field has a non-empty value. Many clients send the empty value for unused fields.
   var isSet: Bool { !Self.emptyValues.contains(value) }
 
   private static let emptyValues: [JSONValue] = [.null, false, "", [], [:], ["value": ""]]
@@ -33,7 +33,7 @@ extension MessageField {
     return number
   }
 
-  /// Reads a time, and rounds it up to whole seconds.
+  /// Reads a duration, and rounds it up to seconds.
   func seconds(default fallback: Int64) throws(CallError) -> Int64 {
     guard isSet else { return fallback }
     return Int64(min(try number(), Double(OfferLimits.secondsMax)).rounded(.up))

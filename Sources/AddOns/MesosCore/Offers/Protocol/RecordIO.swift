@@ -3,7 +3,8 @@ public import JSON
 
 /// Mesos' framing of a stream: each record follows its length in decimal and a line feed.
 public enum RecordIO {
-  /// The records are ASCII, because the client `mesoshttp` takes the length to count characters.
+  /// Encodes the records as ASCII, because the client `mesoshttp` interprets the length as a
+  /// character count.
   public static func encode(_ records: [JSONValue]) -> Bytes {
     let texts = records.map { escaped($0.text()) }
     return Bytes(texts.map { "\($0.utf8.count)\n\($0)" }.joined())

@@ -3,7 +3,7 @@ import JSON
 
 /// A call of Mesos' v1 scheduler API.
 enum SchedulerCall {
-  /// A framework that fails over names its identifier.
+  /// `id` is set when a framework fails over.
   case subscribe(FrameworkInfo, id: String?, isSuppressed: Bool)
   case teardown(framework: String)
   case act(Action, framework: String)
@@ -16,7 +16,7 @@ enum SchedulerCall {
     case suppress
     case kill(TaskReference)
     case acknowledge(task: String, uuid: String)
-    /// An empty list asks about all tasks.
+    /// An empty list requests the status of all tasks.
     case reconcile([TaskReference])
     /// A REQUEST is a hint that an allocator is free to ignore.
     case request

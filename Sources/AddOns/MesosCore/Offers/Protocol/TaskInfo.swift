@@ -1,6 +1,7 @@
 import JSON
 
-/// A task as a call names it. Frameworks expect the agent back, even for a task that is unknown.
+/// A task as a call identifies it. Frameworks expect the agent ID in the response, even for an
+/// unknown task.
 struct TaskReference {
   let id: String
   var node: String?
@@ -13,10 +14,11 @@ extension TaskReference {
   }
 }
 
-/// A task that a framework asks to launch.
+/// A task that a framework requests to launch.
 struct TaskInfo {
   let reference: TaskReference
-  /// A task that cannot be run gets TASK_ERROR, and does not spoil the others of its call.
+  /// The spec, or the reason why the task is invalid. An invalid task gets TASK_ERROR without
+  /// affecting the other tasks of its call.
   let spec: Result<TaskSpec, CallError>
 
   init(_ task: MessageField) throws(CallError) {

@@ -6,13 +6,13 @@ struct TaskSpec {
   let resources: Resources
   let image: String?
   let alwaysPulls: Bool
-  /// If this is empty, the image's entry point runs.
+  /// The command. If it is empty, the image's entry point runs.
   let command: [String]
   let arguments: [String]
   let environment: [(name: String, value: String)]
   let graceSeconds: Int64
 
-  /// A task with one of these fields would not run as its author means it to.
+  /// The fields that are rejected, because a task that uses them would not run as intended.
   private static let unsupported = [
     "executor", "health_check", "check", "max_completion_time", "limits", "command.uris",
     "container.volumes", "container.linux_info", "container.rlimit_info",
@@ -35,7 +35,7 @@ struct TaskSpec {
     }
     let grace = task["kill_policy"]["grace_period"]["nanoseconds"]
     let seconds = grace.isSet ? try grace.number() / 1e9 : 3
-    // Without any grace, a pod's room would count as free while it still runs.
+    // Without a grace period, a pod's capacity would count as free while it is still running.
     graceSeconds = Int64(min(max(seconds.rounded(.up), 1), Double(OfferLimits.secondsMax)))
   }
 
@@ -61,7 +61,7 @@ struct TaskSpec {
       try word.string()
     }
     guard program.isSet else { return ([], words) }
-    // Docker hands everything to the entry point. Mesos' own containers take the words as argv.
+    // Docker passes everything to the entry point. Mesos containers use the arguments as argv.
     return isDocker
       ? ([], [try program.string()] + words) : ([try program.string()], Array(words.dropFirst()))
   }

@@ -3,7 +3,7 @@ struct TaskStatus: Equatable {
   var state: State
   var reason: Reason?
   var message: String?
-  /// This is the IP address of the task's pod.
+  /// The IP address of the task's pod.
   var address: String?
 
   enum State: String {

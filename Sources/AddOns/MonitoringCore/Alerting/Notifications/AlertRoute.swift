@@ -2,7 +2,7 @@ import Base
 import JSON
 import PromQL
 
-/// One route of an AlertmanagerConfig. It inherits all but the matchers and `continue`.
+/// One route of an AlertmanagerConfig. It inherits all settings except the matchers and `continue`.
 struct AlertRoute: Sendable {
   let receiver: String
   let repeatMilliseconds: Int64?
@@ -11,15 +11,15 @@ struct AlertRoute: Sendable {
   private let continues: Bool
   private var children: [AlertRoute] = []
 
-  /// In `groupBy` this stands for all labels, so that each alert is a group by itself.
+  /// The `groupBy` value for all labels, which puts each alert in its own group.
   private static let allLabels = "..."
   private static let matcherFields = ["matchers", "match", "match_re"]
   private static let otherFields = [
     "receiver", "routes", "continue", "groupBy", "groupWait", "groupInterval", "repeatInterval",
   ]
 
-  /// Throws if it is unclear which alerts the route takes, or where they go. Lesser mistakes, and
-  /// those of the routes below it, are added to `errors`.
+  /// Throws if it is unclear which alerts the route matches, or where they go. Non-fatal errors,
+  /// and those of child routes, are added to `errors`.
   init(
     _ field: JSONField, below parent: AlertRoute?, receivers: Set<String>,
     errors: inout [JSONFieldError]
@@ -47,7 +47,8 @@ struct AlertRoute: Sendable {
     }
   }
 
-  /// An alert goes to the first child that matches, and stays here if none does.
+  /// Returns the routes that handle an alert: the first matching child, or this route if no child
+  /// matches.
   func matchingRoutes(for labels: Labels) -> [AlertRoute] {
     guard matchers.allSatisfy({ $0.accepts(labels[$0.name]) }) else { return [] }
     var found: [AlertRoute] = []
@@ -65,7 +66,7 @@ struct AlertRoute: Sendable {
 
   /// Reads `matchers`, and the maps `match` and `match_re` that Alertmanager's own files have.
   private static func matchers(of route: JSONField) throws(JSONFieldError) -> [LabelMatcher] {
-    // A route that overlooked a condition would take the alerts of the routes behind it.
+    // A route that ignored a condition would capture the alerts of the routes after it.
     for name in route.names where name.lowercased().hasPrefix("match") && route[name].isPresent {
       let value = route[name].value
       let hasExpectedType = name == "matchers" ? value.array != nil : value.object != nil

@@ -3,7 +3,7 @@ public import JSON
 /// One entry of a receiver's `webhookConfigs`, `slackConfigs` or `emailConfigs`.
 public struct Integration: Sendable {
   public let origin: Origin
-  /// The entry as it was written. Its Secrets are read for each notification, so they may change.
+  /// The entry as written. Its Secrets are read for each notification, so they may change.
   let configuration: JSONValue
   /// The name in the Prometheus Operator's format: `NAMESPACE/CONFIGURATION/RECEIVER`.
   let receiver: String
@@ -33,12 +33,12 @@ public struct Integration: Sendable {
     /// The server has failed, and has specified a delay in `Retry-After`.
     case delayed(status: Int, by: Duration)
     case delivered
-    /// The server refuses this message permanently.
+    /// The server rejected this message permanently.
     case rejected(reason: String)
     case failure(reason: String)
   }
 
-  /// Throws if the entry cannot be used. Lesser problems are added to `errors`.
+  /// Throws if the entry cannot be used. Non-fatal errors are added to `errors`.
   init(
     _ field: JSONField, kind: Kind, origin: Origin, receiver name: String, index: Int,
     errors: inout [JSONFieldError]

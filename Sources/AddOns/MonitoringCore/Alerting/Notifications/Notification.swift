@@ -7,7 +7,7 @@ struct Notification {
   let groupLabels: Labels
   let firing: [Alert]
   let resolved: [Alert]
-  /// The time counts milliseconds since 1970.
+  /// The time in milliseconds since 1970.
   let time: Int64
 
   /// Returns the message. Templates get their data from version 4 of Alertmanager's webhook format.
@@ -57,7 +57,8 @@ struct Notification {
 }
 
 extension Labels {
-  /// Alertmanager names an alert by this: FNV-1a over its names and values, each ended by 0xFF.
+  /// Alertmanager's fingerprint of an alert: FNV-1a over its label names and values, each
+  /// terminated by 0xFF.
   fileprivate var fingerprint: String {
     var hash: UInt64 = 0xcbf2_9ce4_8422_2325
     for text in pairs.flatMap({ [$0.name, $0.value] }) {
@@ -68,7 +69,7 @@ extension Labels {
 }
 
 extension JSONValue {
-  /// Writes milliseconds since 1970 by RFC 3339. Go's zero time stands for none.
+  /// Formats milliseconds since 1970 as RFC 3339. Nil becomes Go's zero time.
   init(time: Int64?) {
     let text = time.map { CivilTime(WallTime(milliseconds: $0)).description }
     self = .string(text ?? "0001-01-01T00:00:00Z")

@@ -1,17 +1,18 @@
 import Base
 import PromQL
 
-/// Sorts the firing alerts into the outboxes of their integrations. Times count milliseconds.
+/// Routes the firing alerts to the outboxes of their integrations. Times are in milliseconds.
 struct Notifier: Sendable {
-  /// The keys are those of the integrations.
+  /// The outboxes, by integration key.
   private(set) var outboxes: [String: Outbox]
   private let externalURL: String
   private var routings: [Routing] = []
   private var integrations: [Integration] = []
 
-  /// An Alertmanager takes an alert for resolved unless it hears of it every few minutes.
+  /// The resend interval. An Alertmanager treats an alert as resolved unless it is resent every few
+  /// minutes.
   private static let alertmanagerRepeatMilliseconds: Int64 = 60_000
-  /// These statuses refuse the message itself, so that no later attempt could do better.
+  /// The statuses that reject the message itself, so that a retry cannot succeed.
   private static let permanentStatuses = [400, 413, 422]
 
   init(outboxes: [String: Outbox], externalURL: String) {
@@ -36,7 +37,7 @@ struct Notifier: Sendable {
     }
   }
 
-  /// The messages for an integration that is gone are dropped.
+  /// Replaces the routing. The messages for removed integrations are dropped.
   mutating func configure(_ routings: [Routing]) {
     self.routings = routings
     integrations = routings.flatMap(\.integrations)
@@ -44,7 +45,8 @@ struct Notifier: Sendable {
     outboxes = outboxes.filter { keys.contains($0.key) }
   }
 
-  /// Takes all alerts that fire. Returns whether anything has changed that a restart must know.
+  /// Updates the outboxes from all firing alerts. Returns whether any state changed that must be
+  /// saved.
   mutating func update(firing: [(alert: Alert, rule: Origin)], now: Int64) -> Bool {
     var groups: [String: [Labels: Outbox.Group]] = [:]
     for (alert, rule) in firing {
@@ -58,7 +60,8 @@ struct Notifier: Sendable {
         groups[integration.key, default: [:]][labels, default: empty].alerts[alert.labels] = alert
       }
     }
-    // A configuration whose top route is wrong gets no alerts, which must not read as resolved.
+    // A configuration with an invalid root route gets no alerts, which must not be treated as
+    // resolved.
     let changes = routings.filter(\.hasRoutes).flatMap(\.integrations).map {
       outboxes[$0.key, default: Outbox()].update(
         to: groups[$0.key] ?? [:], for: $0, externalURL: externalURL, now: now)
@@ -72,7 +75,8 @@ struct Notifier: Sendable {
     }
   }
 
-  /// Takes the end of a post. Of several failures in a row only the first is complained of.
+  /// Handles the result of a notification. Only the first of consecutive failures returns a
+  /// warning.
   mutating func finish(_ integration: Integration, _ result: Integration.DeliveryResult, now: Int64)
     -> AlertingWarning?
   {

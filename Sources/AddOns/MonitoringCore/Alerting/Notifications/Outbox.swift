@@ -1,12 +1,12 @@
 import Base
 import PromQL
 
-/// Remembers what one integration has been told, and holds the messages that it has yet to take.
+/// Records what was sent to one integration, and queues the messages that it has not accepted yet.
 ///
-/// Messages are posted one at a time and in order, so an alert never resolves before it has fired.
-/// Times count milliseconds since 1970.
+/// Messages are sent one at a time and in order, so an alert never resolves before it has fired.
+/// Times are in milliseconds since 1970.
 struct Outbox: Sendable {
-  /// The groups of firing alerts as the last message about each has them, by their labels.
+  /// The groups of firing alerts as last notified, by their labels.
   private(set) var groups: [Labels: Group] = [:]
   private(set) var messages: [String] = []
   private var queuedBytes = 0
@@ -24,7 +24,8 @@ struct Outbox: Sendable {
     var notifiedAt: Int64 = 0
   }
 
-  /// A full outbox takes no more news. Once it has room, it tells how things are then.
+  /// The queue size limit. A full outbox queues no more messages; once it has space, it sends the
+  /// current state.
   private static let bytesMax = 16 << 20
   private static let retryMillisecondsMax: Int64 = 60_000
   private static let requestedDelayMax = Duration.seconds(3600)
@@ -35,15 +36,15 @@ struct Outbox: Sendable {
     queuedBytes = messages.reduce(0) { $0 + $1.utf8.count }
   }
 
-  /// The next message is to be posted at this time.
+  /// The time at which the next message is sent.
   var due: Int64? { isPosting || messages.isEmpty ? nil : retryAt }
 
-  /// Queues a message for each group that differs from what was told, or is to be repeated.
-  /// Returns whether anything has changed that a restart must know.
+  /// Queues a message for each group that has changed since its last notification, or is due for a
+  /// repeat. Returns whether any state changed that must be saved.
   mutating func update(
     to current: [Labels: Group], for integration: Integration, externalURL: String, now: Int64
   ) -> Bool {
-    // An integration that is down would only collect repetitions.
+    // Do not queue repeats for an integration that is down.
     let mayRepeat = messages.isEmpty
     var hasChanged = false
     for labels in Set(groups.keys).union(current.keys).sorted() where queuedBytes < Self.bytesMax {
@@ -87,7 +88,8 @@ struct Outbox: Sendable {
     (isPosting, failures, retryAt) = (false, 0, .min)
   }
 
-  /// Waits twice as long after each failure. Returns whether it is the first one in a row.
+  /// Records a failure, and doubles the retry delay. Returns whether it is the first consecutive
+  /// failure.
   mutating func fail(_ reason: String, retryAfter: Duration?, now: Int64) -> Bool {
     retryMilliseconds = max(
       min(Self.retryMillisecondsMax, 1000 << min(failures, 16)),

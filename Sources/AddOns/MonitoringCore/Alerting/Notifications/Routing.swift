@@ -1,13 +1,13 @@
 import JSON
 import PromQL
 
-/// One AlertmanagerConfig: its tree of routes, and the integrations at their ends.
+/// One AlertmanagerConfig: its route tree, and the integrations of its receivers.
 struct Routing: Sendable {
   let origin: Origin
   private var receivers: [String: [Integration]] = [:]
   private var root: AlertRoute?
 
-  /// Reads what works, and adds the rest to `errors`.
+  /// Reads the valid parts, and adds errors for the rest to `errors`.
   init(_ object: JSONValue, errors: inout [JSONFieldError]) {
     origin = Origin(object)
     let spec = JSONField(object["spec"], path: "spec")
@@ -24,7 +24,8 @@ struct Routing: Sendable {
   var hasRoutes: Bool { root != nil }
   var integrations: [Integration] { receivers.valuesByKey.flatMap { $0 } }
 
-  /// Lists where an alert goes. A namespace hears of the alerts about it, and of its own rules.
+  /// Lists where an alert is sent. A namespace receives the alerts about it, and those of its own
+  /// rules.
   func destinations(of labels: Labels, from rule: Origin) -> [(
     integration: Integration, route: AlertRoute
   )] {

@@ -6,7 +6,7 @@ public struct SMTPSession: Sendable {
 
   public enum Action: Equatable, Sendable {
     case send(String)
-    /// Make the TLS handshake, and then send this text.
+    /// Perform the TLS handshake, and then send this text.
     case startTLS(thenSend: String)
     case finish(Integration.DeliveryResult)
   }

@@ -1,19 +1,20 @@
 import Base
 import PromQL
 
-/// One series for which an alerting rule's expression holds. Times count milliseconds since 1970.
+/// One series for which an alerting rule's expression is true. Times are in milliseconds since
+/// 1970.
 ///
-///     holds --> pending --has held `for`--> firing --has not held `keep_firing_for`--> resolved
-///                  '--does not hold--> forgotten
+///     true --> pending --true for `for`--> firing --false for `keep_firing_for`--> resolved
+///                 '--false--> removed
 struct Alert: Equatable, Sendable {
   let labels: Labels
   var annotations: Labels
   var value: Double
-  /// The link leads to the value of the rule's expression.
+  /// The link to the result of the rule's expression.
   let generatorURL: String
   var activeSince: Int64
   var firingSince: Int64?
-  /// The alert fires until then, although its expression does not hold.
+  /// The time until which the alert keeps firing although its expression is false.
   var keepFiringUntil: Int64?
 
   var isFiring: Bool { firingSince != nil }
@@ -24,7 +25,7 @@ struct Alert: Equatable, Sendable {
     labels.overridden(by: [Labels.metricName: "ALERTS", "alertstate": stateName])
   }
 
-  /// Returns a rule's alerts after an evaluation at which `found` held, sorted by their labels.
+  /// Returns a rule's alerts after an evaluation that produced `found`, sorted by their labels.
   static func advance(
     _ known: [Alert], found: [Alert], by rule: MonitoringRule.Compiled, at time: Int64
   )

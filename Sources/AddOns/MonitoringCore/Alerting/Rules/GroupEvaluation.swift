@@ -1,10 +1,10 @@
 public import PromQL
 
-/// One evaluation of a rule group. It holds all that it needs, so that any thread may run it.
+/// One evaluation of a rule group. It is self-contained, so that any thread may run it.
 public struct GroupEvaluation: Sendable {
   let group: RuleGroup
   let before: GroupState
-  /// The time counts milliseconds since 1970.
+  /// The evaluation time, in milliseconds since 1970.
   let time: Int64
   let externalURL: String
 
@@ -20,8 +20,8 @@ public struct GroupEvaluation: Sendable {
 
   private var queryTime: Int64 { time - group.offsetMilliseconds }
 
-  /// Evaluates the rules in order. Each sees what those before it have recorded, and one that
-  /// fails keeps its alerts as they were.
+  /// Evaluates the rules in order. Each rule sees the samples that earlier rules recorded. A rule
+  /// that fails keeps its alerts unchanged.
   public func run(over stored: some SeriesSource) -> Outcome {
     var source = OverlaidSource(stored: stored, time: queryTime)
     var state = GroupState(evaluatedAt: time)
@@ -92,7 +92,8 @@ public struct GroupEvaluation: Sendable {
       generatorURL: externalURL + rule.link, activeSince: time)
   }
 
-  /// The templates of one rule share a number of queries, since they may ask within loops.
+  /// Returns the query function for one rule's templates. They share a query limit, because
+  /// templates may query in loops.
   private func querier(over source: OverlaidSource) -> Template.Querier {
     var queryCount = 0
     return { text in
@@ -116,7 +117,7 @@ public struct GroupEvaluation: Sendable {
   }
 }
 
-/// Counts down the bytes that the labels, annotations and links of one rule's results may have.
+/// The remaining bytes for the labels, annotations and links of one rule's results.
 private struct ByteBudget {
   private var bytesLeft = RuleFailure.mebibytesMax << 20
 
@@ -126,7 +127,7 @@ private struct ByteBudget {
   }
 }
 
-/// Says why a rule's result cannot be used.
+/// The reason why a rule's result cannot be used.
 private enum RuleFailure: Error, CustomStringConvertible {
   case tooMany(Int, limit: Int)
   case sameLabels, noVector, tooManyQueries, tooLarge

@@ -1,11 +1,11 @@
 import Base
 import PromQL
 
-/// A group remembers this from one evaluation to the next.
+/// The state that a rule group keeps between evaluations.
 struct GroupState: Sendable {
-  /// The keys are those of the rules.
+  /// The state of each rule, by rule key.
   var rules: [String: RuleState] = [:]
-  /// The time counts milliseconds since 1970.
+  /// The time of the last evaluation, in milliseconds since 1970.
   var evaluatedAt: Int64?
 
   var alerts: [Alert] { rules.valuesByKey.flatMap(\.alerts) }
@@ -14,13 +14,14 @@ struct GroupState: Sendable {
 /// The result of a rule's last evaluation.
 struct RuleState: Sendable {
   var alerts: [Alert] = []
-  /// These series were written, and get a stale marker once they no longer are.
+  /// The series that were written. Each gets a stale marker when the rule no longer produces it.
   var series: [Labels] = []
   var failure: String?
 }
 
 extension Dictionary where Key: Comparable {
-  /// A dictionary's own order differs from run to run, and must not reach an effect.
+  /// The elements sorted by key. A dictionary's own order differs between runs, and must not
+  /// influence effects.
   var sortedByKey: [Element] { sorted { $0.key < $1.key } }
   var valuesByKey: [Value] { sortedByKey.map(\.value) }
 }

@@ -2,27 +2,27 @@ import JSON
 import Base
 import PromQL
 
-/// A recording or alerting rule as its author wrote it.
+/// A recording or alerting rule as written.
 ///
-/// A rule with a mistake is kept, and fails at each evaluation. So it shows in the API, and a bad
-/// edit does not resolve its alerts.
+/// An invalid rule is retained, and fails at each evaluation. It therefore appears in the API, and
+/// a bad edit does not resolve its alerts.
 struct MonitoringRule: Sendable {
   let name: String
   let isAlerting: Bool
   let expression: String
   let labels: Labels
   let annotations: Labels
-  /// The key finds the rule's alerts again after an edit. It is unique within the group.
+  /// The key that identifies the rule's alerts across edits. It is unique within the group.
   var key: String
   let compiled: Result<Compiled, JSONFieldError>
 
   struct Compiled {
     let query: Query
-    /// The monitor shows the value of the query at this path.
+    /// The path at which the monitor shows the query's result.
     let link: String
     let forMilliseconds: Int64
     let keepFiringMilliseconds: Int64
-    /// Only an alerting rule has templates. Of two with one name the later counts.
+    /// The templates of an alerting rule. If two have the same name, the later one wins.
     var labels: [(name: String, template: Template)] = []
     var annotations: [(name: String, template: Template)] = []
   }

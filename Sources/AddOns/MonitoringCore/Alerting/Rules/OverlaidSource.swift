@@ -1,6 +1,7 @@
 import PromQL
 
-/// The stored samples, and those that a group's rules have made so far in one evaluation.
+/// The stored samples, overlaid with those that a group's rules have produced so far in one
+/// evaluation.
 struct OverlaidSource: SeriesSource {
   private let stored: any SeriesSource
   private let time: Int64
@@ -12,7 +13,7 @@ struct OverlaidSource: SeriesSource {
     self.time = time
   }
 
-  /// These are the new samples, which have yet to be stored.
+  /// The new samples, which have not been stored yet.
   var samples: [(labels: Labels, sample: Sample)] {
     fresh.valuesByKey.flatMap(\.sortedByKey).map { ($0, Sample(time: time, value: $1)) }
   }
@@ -21,7 +22,7 @@ struct OverlaidSource: SeriesSource {
     fresh[labels[Labels.metricName], default: [:]][labels] = value
   }
 
-  /// Marks series as stale, unless a rule gives them a value, be it before or afterwards.
+  /// Marks series as stale, unless a rule sets their value before or after this call.
   mutating func markStale(_ series: [Labels]) {
     for labels in series where fresh[labels[Labels.metricName]]?[labels] == nil {
       set(labels, to: Sample.staleMarker)

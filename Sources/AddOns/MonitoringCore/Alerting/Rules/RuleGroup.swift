@@ -5,9 +5,10 @@ struct RuleGroup: Sendable {
   let origin: Origin
   let name: String
   let intervalMilliseconds: Int64
-  /// The rules look so far into the past, where samples that come late have arrived.
+  /// How far in the past the rules are evaluated, so that late samples have arrived.
   let offsetMilliseconds: Int64
-  /// A rule that gives more series or alerts than this fails. Zero sets no limit of the group's.
+  /// A rule that produces more series or alerts than this fails. Zero means that the group sets no
+  /// limit.
   let limit: Int
   private(set) var rules: [MonitoringRule] = []
 
@@ -15,8 +16,8 @@ struct RuleGroup: Sendable {
 
   var key: String { "\(origin)/\(name)" }
 
-  /// Reads a PrometheusRule. A wrong interval does not end a group, since that would resolve its
-  /// alerts.
+  /// Reads a PrometheusRule. An invalid interval does not remove a group, because that would
+  /// resolve its alerts.
   static func groups(in object: JSONValue, errors: inout [JSONFieldError]) -> [RuleGroup] {
     var groups: [RuleGroup] = []
     var names: Set = [""]

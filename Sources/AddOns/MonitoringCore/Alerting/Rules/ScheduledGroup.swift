@@ -1,12 +1,12 @@
-/// A rule group with its state and its next evaluation. Times count milliseconds since 1970.
+/// A rule group with its state and its next evaluation time. Times are in milliseconds since 1970.
 struct ScheduledGroup: Sendable {
   private(set) var group: RuleGroup
   private(set) var state: GroupState
-  /// The last evaluation took so long, with its wait for a thread.
+  /// The duration of the last evaluation, including the wait for a thread.
   private(set) var elapsedMilliseconds: Int64 = 0
   private var next: Int64
   private var runningSince: Int64?
-  /// The author has been told that the rules with these keys fail.
+  /// The keys of the rules whose failure has already been reported.
   private var failing: Set<String> = []
 
   init(_ group: RuleGroup, state: GroupState, now: Int64) {
@@ -15,15 +15,17 @@ struct ScheduledGroup: Sendable {
     next = now
   }
 
-  /// Nothing is due while an evaluation runs, so a slow group skips turns and never piles them up.
+  /// The time of the next evaluation, or nil while one is running. A slow group therefore skips
+  /// evaluations instead of queuing them.
   var due: Int64? { runningSince == nil ? next : nil }
 
-  /// An edited group is evaluated at once, so that its author soon hears of mistakes.
+  /// Replaces the group. It is evaluated immediately, so that errors are reported promptly.
   mutating func replace(by edited: RuleGroup, now: Int64) {
     (group, next, failing) = (edited, now, [])
   }
 
-  /// Evaluations lie whole intervals apart even if the timer is late, which keeps `for` exact.
+  /// Starts an evaluation if one is due. Evaluation times are exact multiples of the interval apart
+  /// even if the timer is late, which keeps `for` exact.
   mutating func startEvaluation(now: Int64, externalURL: String) -> GroupEvaluation? {
     let interval = group.intervalMilliseconds
     let isClockSetBack = next - now > interval
@@ -34,7 +36,7 @@ struct ScheduledGroup: Sendable {
     return GroupEvaluation(group: group, before: state, time: time, externalURL: externalURL)
   }
 
-  /// Takes an evaluation's result, and returns a complaint for each rule that has begun to fail.
+  /// Records an evaluation's result, and returns a warning for each rule that has started to fail.
   mutating func finish(with result: GroupState, now: Int64) -> [AlertingWarning] {
     elapsedMilliseconds = now - (runningSince ?? now)
     (state, runningSince) = (result, nil)

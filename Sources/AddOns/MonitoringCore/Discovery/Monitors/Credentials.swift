@@ -2,7 +2,7 @@ import Base
 import HTTP
 import JSON
 
-/// The passwords, tokens and certificates that a monitor's endpoint or a webhook takes from the
+/// The passwords, tokens and certificates that a monitor's endpoint or a webhook reads from the
 /// Secrets and ConfigMaps of its own namespace.
 struct Credentials {
   private let endpoint: JSONValue
@@ -20,7 +20,8 @@ struct Credentials {
     let name: String
     let key: String
 
-    /// This collection holds the one object, so the monitor never sees any other Secret.
+    /// The path of a collection with only this object, so that the monitor never sees any other
+    /// Secret.
     var path: String {
       "/api/v1/namespaces/\(namespace)/\(kind.lowercased())s?fieldSelector="
         + PercentEncoding.encoded("metadata.name=" + name)
@@ -51,14 +52,14 @@ struct Credentials {
     references[.key] = reference(json["tlsConfig"]?["keySecret"])
   }
 
-  /// These collections must be listed before `apply`.
+  /// The collections that must be listed before `apply` is called.
   var paths: Set<String> { Set(references.values.map(\.path)) }
 
   func apply(_ settings: inout ScrapeSettings) throws(DiscoveryError) {
     settings.authorization = try authorization()
     let serverName = endpoint.text("tlsConfig", "serverName")
     if !serverName.isEmpty { settings.tls.serverName = serverName }
-    // Both go into the request's header, where a line break would begin a request of its own.
+    // Both are sent in the request's header, where a line break would allow request injection.
     let inHeader = serverName + (settings.authorization ?? "")
     guard inHeader.utf8.allSatisfy({ (0x20..<0x7F).contains($0) }) else {
       let isNameValid = serverName.utf8.allSatisfy { (0x20..<0x7F).contains($0) }
@@ -90,7 +91,8 @@ struct Credentials {
     return try line(.token).map { "\(type.isEmpty ? "Bearer" : type) \($0)" }
   }
 
-  /// A Secret that was made from a file mostly ends with a line break that nobody meant.
+  /// Returns a value without trailing line breaks, which a Secret created from a file often has by
+  /// accident.
   private func line(_ purpose: Purpose) throws(DiscoveryError) -> String? {
     guard var text = try value(purpose)?.text else { return nil }
     while text.last?.isNewline == true { text.removeLast() }

@@ -23,7 +23,7 @@ struct MonitorEndpoint {
     role == .pod ? "podMetricsEndpoints" : "endpoints"
   }
 
-  /// This is the endpoint's place in the monitor, such as `spec.endpoints[0]`.
+  /// The endpoint's field path in the monitor, such as `spec.endpoints[0]`.
   var field: String { "spec.\(Self.listName(role))[\(index)]" }
 
   func targets(among candidates: ScrapeCandidates, credentials: Credentials)
@@ -60,7 +60,7 @@ struct MonitorEndpoint {
     }
   }
 
-  /// This is empty where the endpoint stands for all ports.
+  /// The name or number of the port, or an empty string for all ports.
   private var portName: String {
     ["port", "portNumber", "targetPort"].map { json.text($0) }.first { !$0.isEmpty } ?? ""
   }
@@ -120,7 +120,7 @@ struct MonitorEndpoint {
     return settings
   }
 
-  // MARK: - Fields without effect
+  // MARK: - Unsupported fields
 
   private static let specFields: Set = [
     "selector", "namespaceSelector", "jobLabel", "targetLabels", "podTargetLabels", "sampleLimit",
@@ -134,7 +134,7 @@ struct MonitorEndpoint {
     "ca", "cert", "keySecret", "serverName", "insecureSkipVerify",
   ]
 
-  /// The first endpoint also answers for the fields of the whole monitor.
+  /// The fields that have no effect. The first endpoint also reports those of the monitor itself.
   var unsupportedFields: [String] {
     func others(than known: Set<String>, in object: JSONValue?, at path: String) -> [String] {
       let names = (object?.object?.members ?? []).map(\.name)

@@ -5,9 +5,9 @@ extension StateMetrics {
   private struct Workload {
     let collection: ClusterObjects.Collection
     let kind: String
-    /// This series tells `spec.replicas`.
+    /// The name of the series that reports `spec.replicas`.
     var desiredReplicas: String?
-    /// Each entry is the name of a series behind `status_`, and the field that it tells.
+    /// The status field that each series reports, by the series name after `status_`.
     let counts: KeyValuePairs<String, String>
   }
 
@@ -50,7 +50,7 @@ extension StateMetrics {
   }
 
   private mutating func add(_ object: ClusterObject, as workload: Workload) {
-    // The label `job` is the target's.
+    // The label `job` is already used by the target.
     let label = workload.collection == .jobs ? "job_name" : workload.kind
     begin(
       object, kind: workload.kind,

@@ -2,10 +2,10 @@ public import Base
 import JSON
 import Objects
 
-/// The state of a cluster's objects as a page of metrics, under the names of kube-state-metrics.
+/// Renders the state of a cluster's objects as metrics, with the names of kube-state-metrics.
 public struct StateMetrics {
   private var page = ByteBuffer()
-  /// The series that follow get this prefix and these labels.
+  /// The name prefix and the identifying labels of the series that follow.
   private var prefix = ""
   private var identity: Pairs = []
 
@@ -26,14 +26,14 @@ public struct StateMetrics {
     return state.page.take()
   }
 
-  /// Begins the series of one object, with the time of its making.
+  /// Starts the series of one object, and adds its creation time.
   mutating func begin(_ object: ClusterObject, kind: String, identity: Pairs) {
     prefix = "kube_\(kind)"
     self.identity = identity
     add("created", time: object.json.text("metadata", "creationTimestamp"))
   }
 
-  /// Begins the series of an object whose name is in the label that is called like its kind.
+  /// Starts the series of an object whose name is in a label named after its kind.
   mutating func begin(_ object: ClusterObject, kind: String) {
     begin(object, kind: kind, identity: [("namespace", object.namespace), (kind, object.name)])
   }
@@ -51,7 +51,7 @@ public struct StateMetrics {
     add(name, labels, value: isTrue ? 1 : 0)
   }
 
-  /// The API leaves a count of zero out.
+  /// Adds a count. A missing value is 0, because the API omits zero counts.
   mutating func add(_ name: String, _ labels: Pairs = [], count: JSONValue?) {
     add(name, labels, value: Double(count?.int64 ?? 0))
   }
@@ -61,7 +61,8 @@ public struct StateMetrics {
     if let time = WallTime(rfc3339: text) { add(name, value: Double(time.milliseconds / 1000)) }
   }
 
-  /// Adds a series for each choice, of which the one that the label names is 1.
+  /// Adds a series for each choice. The one that matches the label's value is 1, and the others are
+  /// 0.
   mutating func add(
     _ name: String, _ labels: Pairs = [], label: (name: String, value: String),
     among choices: [String]

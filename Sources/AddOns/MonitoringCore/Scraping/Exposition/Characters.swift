@@ -5,7 +5,8 @@ extension UInt8 {
   static var quote: UInt8 { UInt8(ascii: "\"") }
   static var backslash: UInt8 { UInt8(ascii: "\\") }
 
-  /// A carriage return counts too, so that pages from Windows are read.
+  /// Whether the byte is a space, a tab or a carriage return, so that Windows line endings are
+  /// accepted.
   var isBlank: Bool {
     self == UInt8(ascii: " ") || self == UInt8(ascii: "\t") || self == UInt8(ascii: "\r")
   }
@@ -17,15 +18,15 @@ extension UInt8 {
 }
 
 extension String {
-  /// Tells whether the text has only letters, digits and `_`, and begins with no digit.
+  /// Whether the string has only letters, digits and `_`, and does not start with a digit.
   public var isLabelName: Bool { utf8.first?.isDigit == false && utf8.allSatisfy(\.isOfLabelName) }
 
-  /// This is the text with `_` for each byte that a label's name cannot have.
+  /// The string with `_` for each byte that is invalid in a label name.
   public var asLabelName: String {
     String(decoding: utf8.map { $0.isOfLabelName ? $0 : UInt8(ascii: "_") }, as: UTF8.self)
   }
 
-  /// This is the text as a page has it between the quotes of a label's value.
+  /// The string escaped as a label value in the exposition format.
   public var escapedAsLabelValue: String {
     var bytes: [UInt8] = []
     for byte in utf8 {

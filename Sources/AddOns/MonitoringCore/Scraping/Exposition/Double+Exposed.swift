@@ -5,8 +5,8 @@ extension Double {
     self = value
   }
 
-  /// Reads up to 15 digits with a point. Both the digits and the power of ten are then exact as
-  /// doubles, so their quotient is rounded correctly. Most values take this way.
+  /// The fast path for most values: up to 15 digits with a decimal point. Both the digits and the
+  /// power of ten are then exact as doubles, so their quotient is rounded correctly.
   private static func shortDecimal(_ text: ArraySlice<UInt8>) -> Double? {
     guard text.count <= 15, text.first?.isDigit == true else { return nil }
     var (digits, divisor, hasPoint) = (0, 1, false)

@@ -1,14 +1,15 @@
-/// Reads a page of metrics line by line, in Prometheus' text format 0.0.4 or in OpenMetrics 1.0.
+/// Reads a scrape response line by line, in the Prometheus text format 0.0.4 or in OpenMetrics 1.0.
 ///
-/// It only finds where a series' text ends. `SeriesText` reads the labels, once for each series.
+/// It only finds the end of each series' text. `SeriesText` parses the labels, once for each
+/// series.
 struct ExpositionReader {
   private let page: [UInt8]
   private let isOpenMetrics: Bool
   private var offset = 0
-  /// The line that was read last has this number, counted from 1.
+  /// The 1-based number of the last line that was read.
   private(set) var lineNumber = 0
 
-  /// Ranges are places in the page, and a time counts milliseconds since 1970.
+  /// One line. Ranges are byte offsets in the response, and times are in milliseconds since 1970.
   enum Line {
     case sample(series: Range<Int>, value: Double, time: Int64?)
     case comment(Range<Int>)
@@ -20,7 +21,7 @@ struct ExpositionReader {
     if page.starts(with: [0xEF, 0xBB, 0xBF]) { offset = 3 }
   }
 
-  /// Returns nil at the page's end.
+  /// Returns the next line, or nil at the end of the input.
   mutating func next() throws(SyntaxProblem) -> Line? {
     while offset < page.count {
       lineNumber += 1
@@ -39,7 +40,7 @@ struct ExpositionReader {
     return nil
   }
 
-  /// The page's end counts as the end of a line.
+  /// The current byte. The end of the input counts as a newline.
   private var current: UInt8 { offset < page.count ? page[offset] : .newline }
 
   private mutating func sample() throws(SyntaxProblem) -> Line {
@@ -48,7 +49,7 @@ struct ExpositionReader {
     let stamp = word()
     let time = stamp.isEmpty ? nil : try time(page[stamp])
     skip(while: \.isBlank)
-    // An exemplar follows, and those are not kept.
+    // Skip the exemplar, which is not stored.
     if current == UInt8(ascii: "#") { skip { $0 != .newline } }
     guard current == .newline else { throw .lineEnd }
     return .sample(series: series, value: value, time: time)

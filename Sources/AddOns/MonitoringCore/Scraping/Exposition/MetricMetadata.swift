@@ -1,10 +1,10 @@
-/// A page says this about a metric in its comments `# TYPE`, `# HELP` and `# UNIT`.
+/// A metric's metadata from the comments `# TYPE`, `# HELP` and `# UNIT`.
 public struct MetricMetadata: Equatable, Sendable {
   public var type = "unknown"
   public var help = ""
   public var unit = ""
 
-  /// Returns the metadata in a page's comments by the metrics' names. Other comments are ignored.
+  /// Returns the metadata in the comments, by metric name. Other comments are ignored.
   static func all(in comments: [ArraySlice<UInt8>]) -> [String: MetricMetadata] {
     var found: [String: MetricMetadata] = [:]
     for comment in comments {

@@ -40,7 +40,7 @@ struct SeriesText {
     return value
   }
 
-  /// Skips blanks, and then the sign if it is there.
+  /// Skips blanks, and then the character if it is next. Returns whether it was.
   private mutating func consume(_ character: Unicode.Scalar) -> Bool {
     rest = rest.drop(while: \.isBlank)
     guard rest.first == UInt8(ascii: character) else { return false }

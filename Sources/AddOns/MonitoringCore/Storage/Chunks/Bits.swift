@@ -25,7 +25,7 @@ struct Bits {
 /// Packs bits into bytes.
 struct ChunkBitWriter {
   private var words: [UInt64] = []
-  /// These bits do not fill a word yet.
+  /// The bits that do not fill a word yet.
   private var rest = Bits()
 
   mutating func write(_ bits: Bits) {
@@ -48,7 +48,7 @@ struct ChunkBitWriter {
 struct ChunkBitReader {
   private let bytes: Bytes
   private var offset = 0
-  /// These bits are taken from the bytes, and not yet read.
+  /// The bits that have been loaded from the bytes but not read yet.
   private var ahead = Bits()
 
   init(_ bytes: Bytes) {
@@ -89,7 +89,7 @@ struct ChunkBitReader {
 }
 
 extension UInt64 {
-  /// The number needs this many bits.
+  /// The number of bits that the value needs.
   var width: Int { 64 - leadingZeroBitCount }
 }
 

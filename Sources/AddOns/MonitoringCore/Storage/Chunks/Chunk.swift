@@ -5,7 +5,8 @@ import PromQL
 ///
 ///     first time, time span, length of the rest, number of runs, (step, count)..., values' bits
 ///
-/// All but the bits are varints. Times are runs of equal steps, so punctual scrapes cost nothing.
+/// All fields except the bits are varints. Times are runs of equal steps, so on-time scrapes need
+/// no space.
 struct Chunk {
   private(set) var codec = ValueCodec()
   private var count = 0
@@ -21,7 +22,7 @@ struct Chunk {
   }
 
   private static let samplesMax = 256
-  /// Samples have times from 1970 until this one, which lies some 35,000 years later.
+  /// The maximum sample time: about 35,000 years after 1970.
   static let timeMax = 1 << 50
 
   var isEmpty: Bool { count == 0 }
@@ -60,7 +61,7 @@ struct Chunk {
     buffer.write(prefixed: body.take())
   }
 
-  /// Appends those samples of a row of chunks that lie in `times`.
+  /// Appends the samples in `times` from a sequence of chunks.
   static func read(_ chunks: Bytes, in times: ClosedRange<Int64>, into samples: inout [Sample])
     throws(FormatError)
   {

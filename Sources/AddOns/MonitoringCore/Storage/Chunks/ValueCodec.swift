@@ -1,19 +1,20 @@
-/// Encodes the values of one chunk, each by how far it is from what the earlier ones predict.
+/// Encodes the values of one chunk, each as its difference from a prediction based on the earlier
+/// values.
 ///
 ///     0                          the value has not changed
 ///     1 gamma(width) bits        the prediction's error; its width is relative to the usual one
 ///     1 gamma(255) unit 7 bits   a new unit, the width of the value in it, and that value
 ///
-/// Encoder and decoder keep the same state. Logs are replayed by encoding their values again, so
-/// any change to a choice in here needs a new version of the files.
+/// The encoder and the decoder keep the same state. Logs are replayed by encoding their values
+/// again, so any change to the encoding choices needs a new file format version.
 struct ValueCodec {
   private var unit = ValueUnit(code: 0)
-  /// The last value was this many units.
+  /// The last value, in units.
   private var last: Int64 = 0
-  /// A counter usually grows by this many units. It stays zero once a value has fallen.
+  /// The usual increase of a counter, in units. It stays zero once a value has decreased.
   private var trend: Int64 = 0
   private var hasFallen = false
-  /// This is the moving mean of the errors' widths, in sixteenths of a bit.
+  /// The moving average of the errors' widths, in sixteenths of a bit.
   private var meanWidth: Int16 = 0
 
   /// The code of one value. It has two parts since it may be longer than a word.
@@ -26,7 +27,7 @@ struct ValueCodec {
   mutating func encode(_ value: Double) -> Code {
     guard let count = unit.count(of: value) else { return encodeInNewUnit(value) }
     if count == last { return (Bits(value: 0, count: 1), Bits()) }
-    // One stale marker must not leave the rest of the chunk in the dearest unit.
+    // One stale marker must not leave the rest of the chunk in the most expensive unit.
     if unit == .bitPattern, !unit.value(of: last).isFinite { return encodeInNewUnit(value) }
     let error = (count &- last &- trend).zigzag
     let head = Self.changed + .gamma(Int64(error.width - usualWidth).zigzag + 1)
@@ -67,7 +68,7 @@ struct ValueCodec {
 
   private mutating func advance(to count: Int64, errorWidth: Int) {
     defer { last = count }
-    // The step from nothing to the first value says nothing about the steps that follow.
+    // The step from zero to the first value does not predict the following steps.
     guard last != 0 else { return }
     let step = count &- last
     hasFallen = hasFallen || step < 0

@@ -1,13 +1,13 @@
-/// A way to turn values into whole numbers and back without any loss.
+/// A lossless conversion between values and integers.
 ///
 /// Most values were printed with a few decimals, or count pages of memory. As doubles such values
 /// differ in dozens of bits from one sample to the next, and as multiples of their unit in a few.
 struct ValueUnit: Equatable {
-  /// Files name the unit by this number: its place in `countsPerOne`.
+  /// The unit's identifier in files: its index in `countsPerOne`.
   let code: UInt8
 
   static let codeBits = 4
-  /// This unit takes the double's own bits for the number, and so fits every value.
+  /// The unit that uses the double's bit pattern as the integer, and so fits every value.
   static let bitPattern = ValueUnit(code: 15)
 
   /// The units are 4096, 1024, 1, 0.1 and so on.
@@ -24,7 +24,7 @@ struct ValueUnit: Equatable {
     return (bitPattern, Int64(bitPattern: value.bitPattern))
   }
 
-  /// Returns nil unless `value(of:)` would give the very same bits back.
+  /// Returns the value in this unit, or nil unless `value(of:)` would return exactly the same bits.
   func count(of value: Double) -> Int64? {
     if self == .bitPattern { return Int64(bitPattern: value.bitPattern) }
     let scaled = value * Self.countsPerOne[Int(code)]

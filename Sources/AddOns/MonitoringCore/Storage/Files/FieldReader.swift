@@ -3,11 +3,11 @@ import Base
 /// The reason why a part of a file cannot be read.
 enum FormatError: Error, Equatable {
   case damaged
-  /// The file is whole, but a later Keelson wrote it.
+  /// The file is intact, but a later Keelson version wrote it.
   case unknownVersion(Int)
 }
 
-/// Reads the fields of a file. It believes no length and no count.
+/// Reads the fields of a file. It validates every length and count.
 struct FieldReader {
   private var reader: ByteReader
 
@@ -40,7 +40,7 @@ struct FieldReader {
     do { return try reader.readPrefixed() } catch { throw .damaged }
   }
 
-  /// Reads a count and then as many items, each of which has a byte at least.
+  /// Reads a count and then that many items, each of which has at least one byte.
   mutating func list<Item>(_ item: (inout FieldReader) throws(FormatError) -> Item)
     throws(FormatError) -> [Item]
   {
@@ -60,7 +60,7 @@ extension ByteBuffer {
 
   mutating func write(difference: Int64) { write(varint: difference.zigzag) }
 
-  /// Writes the bytes behind their CRC-32C, and returns how many bytes that makes.
+  /// Writes the CRC-32C and then the bytes, and returns the total length.
   @discardableResult
   mutating func write(checked bytes: Bytes) -> Int {
     write(littleEndian: CRC32C.checksum(bytes))

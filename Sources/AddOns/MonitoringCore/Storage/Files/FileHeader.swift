@@ -2,7 +2,7 @@ import Base
 
 /// The first 32 bytes of a log or a block: a checksum, the format's name and version, and a length.
 struct FileHeader {
-  /// A block's directory has this many bytes. A log has none.
+  /// The size of a block's directory in bytes, or 0 for a log.
   var directoryBytes = 0
 
   static let byteCount = 32

@@ -1,14 +1,14 @@
 import Base
 import PromQL
 
-/// The samples that a head took between two writes to its log.
+/// The samples that were appended to a head between two writes to its log.
 ///
 ///     log:    header | length, checksum, batch | length, checksum, batch | ...
 ///     batch:  the labels of new series | runs | the values' bits
 ///     run:    time and first row, each relative to the run before, and the number of rows
 ///
-/// A scrape appends to the same rows in the same order each time, so it is mostly a single run. The
-/// bits are those that the chunks got, which makes the log as small as a block.
+/// A scrape appends to the same rows in the same order each time, so it is usually a single run.
+/// The bits are the same as in the chunks, which makes the log as small as a block.
 struct LogBatch {
   var newSeries: [Labels] = []
   private var runs: [Run] = []
@@ -47,7 +47,7 @@ struct LogBatch {
     log.write(prefixed: checked.take())
   }
 
-  /// Reads the next batch of a log into the head that has taken all batches before it.
+  /// Reads the next batch of a log into a head that contains all earlier batches.
   static func replay(from log: inout FieldReader, into head: inout Head) throws(FormatError) {
     var reader = try FieldReader(checking: try log.prefixed())
     let index = try SeriesLabelIndex(decoding: try reader.prefixed())

@@ -1,25 +1,26 @@
 import Base
 import PromQL
 
-/// A file with all samples of one former head. It never changes.
+/// An immutable file with all samples of one former head.
 ///
 ///     header | directory | metric | metric | ...
 ///     directory:  for each metric its name, and the lengths of its table and of all its series
 ///     metric:     table | series | series | ...
 ///     table:      the label index, and the length of each series
 ///
-/// Each directory, table and series has a checksum of its own. So a query reads only what it needs,
-/// and damage costs only the part that it is in.
+/// Each directory, table and series has its own checksum. A query therefore reads only what it
+/// needs, and corruption affects only the part that contains it.
 struct SeriesBlock: Equatable {
-  /// The head had this number.
+  /// The number of the head from which the block was written.
   let number: Int
   let times: ClosedRange<Int64>
   var byteCount = 0
 
-  /// The name holds the times, so that even an unreadable block is removed when it is due.
+  /// The file name. It contains the time range, so that even an unreadable block is removed when it
+  /// expires.
   var path: FilePath { FilePath("\(number)-\(times.lowerBound)-\(times.upperBound).block") }
 
-  /// A block has this name until it is whole and durable.
+  /// The name of a block until it is complete and durable.
   static let unfinishedPath: FilePath = "unfinished-block"
 
   static func encode(_ head: Head) -> Bytes {
@@ -49,7 +50,7 @@ struct SeriesBlock: Equatable {
 }
 
 extension SeriesBlock {
-  /// Returns nil if no block has such a name.
+  /// Returns nil if the name is not a valid block name.
   init?(name: String) {
     let numbers = name.prefix { $0 != "." }.split(byte: "-").compactMap { Int64($0) }
     guard numbers.count == 3, numbers[0] < Int32.max, numbers[1] <= numbers[2] else { return nil }

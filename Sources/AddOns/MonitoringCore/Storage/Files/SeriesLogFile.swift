@@ -25,8 +25,8 @@ struct SeriesLogFile {
     batch.write(to: &unwritten)
   }
 
-  /// These make `byteCount` bytes durable. After a failure they write the same bytes once more,
-  /// since a failed sync may have dropped them.
+  /// The operations that make `byteCount` bytes durable. After a failure they write the same bytes
+  /// again, because a failed sync may have dropped them.
   var operations: [DiskOperation] {
     let write = DiskOperation.write(path, offset: UInt64(durableBytes), unwritten.bytes)
     guard durableBytes == 0 else { return [write, .sync(path)] }

@@ -1,9 +1,9 @@
 import Base
 
-/// Reads parts of blocks, and keeps the reasons for those that it has to leave out.
+/// Reads parts of blocks, and records the errors for parts that it must skip.
 struct BlockReader {
   let read: StorageSnapshot.Read
-  /// This holds the first failure in each block, by the block's number.
+  /// The first failure in each block, by block number.
   let failures = Guarded<[Int: StorageError]>([:])
 
   /// Returns nil if the bytes cannot be read or decoded.
@@ -23,7 +23,7 @@ struct BlockReader {
     do {
       return try read(block.path, range.clamped(to: 0..<block.byteCount))
     } catch {
-      // A block may reach the end of its time while a query runs.
+      // A block may expire while a query runs.
       if error != .notFound(block.path) { recordFailure(.disk(error), in: block) }
       return nil
     }

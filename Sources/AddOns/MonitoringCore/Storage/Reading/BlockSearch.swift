@@ -3,14 +3,14 @@ import PromQL
 
 /// Finds the series that some matchers accept, in one block after the other.
 ///
-/// Neighbouring blocks mostly have the same series, so the search remembers its verdicts.
+/// Adjacent blocks mostly have the same series, so the search caches its match results.
 struct BlockSearch {
   private let matchers: [LabelMatcher]
   private let reader: BlockReader
   private var acceptsName: [Bytes: Bool] = [:]
   private var lastSelections: [Bytes: Selection] = [:]
 
-  /// A metric's place in a block. Its series follow its table.
+  /// A metric's location in a block. Its series follow its table.
   private struct Metric {
     let name: Bytes
     let table: Range<Int>
@@ -28,7 +28,7 @@ struct BlockSearch {
     self.reader = reader
   }
 
-  /// Returns each accepted series with the place of its chunks in the file.
+  /// Returns each accepted series with the byte range of its chunks in the file.
   mutating func series(in block: SeriesBlock) -> [(labels: Labels, bytes: Range<Int>)] {
     let reader = reader
     return metrics(in: block).flatMap { metric in

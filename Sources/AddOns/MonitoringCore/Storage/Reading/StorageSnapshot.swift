@@ -1,9 +1,9 @@
 public import Base
 public import PromQL
 
-/// The samples of a storage at one moment. It takes no lock that an append needs.
+/// A snapshot of the stored samples. It holds no lock that an append needs.
 ///
-/// A query leaves out the parts of blocks that it cannot read, and `failures` then names them.
+/// A query skips the parts of blocks that it cannot read, and `failures` then lists them.
 public struct StorageSnapshot: SeriesSource, Sendable {
   private let blocks: [SeriesBlock]
   private let heads: [Head]
@@ -12,7 +12,8 @@ public struct StorageSnapshot: SeriesSource, Sendable {
   /// Returns the bytes in a range of a file. It may block.
   public typealias Read = @Sendable (FilePath, Range<Int>) throws(DiskError) -> Bytes
 
-  /// The place of some chunks of a series. Blocks and heads are named by their index here.
+  /// The location of some chunks of a series. Blocks and heads are identified by their index in the
+  /// snapshot.
   private enum Part {
     case block(Int, bytes: Range<Int>)
     case head(Int, row: Int)
@@ -24,12 +25,12 @@ public struct StorageSnapshot: SeriesSource, Sendable {
     reader = BlockReader(read: read)
   }
 
-  /// The queries so far have left samples out for these reasons, one for each block.
+  /// The errors that made queries skip samples so far, one for each block.
   public var failures: [StorageError] {
     reader.failures.with { $0 }.sorted { $0.key < $1.key }.map(\.value)
   }
 
-  /// Lists what the head that takes the new samples holds.
+  /// Returns the contents of the active head.
   public func headContents() -> HeadContents {
     let head = heads[heads.count - 1]
     let rows = (0..<head.count).map { head[$0] }
@@ -44,7 +45,7 @@ public struct StorageSnapshot: SeriesSource, Sendable {
   ) throws {
     var parts: [Labels: [Part]] = [:]
     forEachPart(matching: matchers, in: times) { parts[$0, default: []].append($1) }
-    // A sum of doubles depends on their order, and the same query is to get the same answer.
+    // A sum of doubles depends on their order, and the same query must get the same result.
     for (labels, parts) in parts.sorted(by: { $0.key < $1.key }) {
       var samples: [Sample] = []
       for part in parts { try read(part, in: times, into: &samples) }
@@ -85,8 +86,9 @@ public struct StorageSnapshot: SeriesSource, Sendable {
     }
   }
 
-  /// A head does not know the times of the heads before it. So parts overlap if the clock was set
-  /// back, or if a target repeats a timestamp. The first sample of each time counts.
+  /// Sorts samples by time, and keeps the first sample for each time. A head does not know the
+  /// times of earlier heads, so parts overlap if the clock was set back or a target repeats a
+  /// timestamp.
   private static func ordered(_ samples: [Sample]) -> [Sample] {
     if zip(samples, samples.dropFirst()).allSatisfy({ $0.time < $1.time }) { return samples }
     var ordered: [Sample] = []
