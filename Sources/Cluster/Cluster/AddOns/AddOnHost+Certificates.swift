@@ -6,7 +6,7 @@ import JSON
 import Linux
 
 extension AddOnHost {
-  /// Lists the certificates that the bundle needs.
+  /// Returns the certificates that the bundle needs.
   func leafCertificates(of bundle: AddOnBundle) -> [LeafCertificateSpec] {
     var leafCertificates: [LeafCertificateSpec] = []
     if let process = bundle.process {
@@ -28,8 +28,8 @@ extension AddOnHost {
       name: "addons/\(addOn.name)/\(name)", domain: domain, user: AddOn.user(of: addOn.name))
   }
 
-  /// Brings the kubeconfig and the copies of the CAs up to date. They are copies so that a pod can
-  /// mount them without seeing the rest of `pki`.
+  /// Updates the kubeconfig and the copies of the CA certificates. The copies let a pod mount them
+  /// without access to the rest of `pki`.
   func updateTrust(of bundle: AddOnBundle) throws {
     func copy(_ domain: TrustDomain, to target: String) throws {
       try Files.update(
@@ -44,7 +44,7 @@ extension AddOnHost {
     try Files.update(kubeconfig, to: makeKubeconfig(to: server).encoded)
   }
 
-  /// The kubeconfig names files, so that a running process gets their renewed contents.
+  /// The kubeconfig refers to files, so that a running process picks up renewed certificates.
   private func makeKubeconfig(to server: ClusterAPIServer) -> Kubeconfig {
     func file(_ name: String) -> JSONValue { .string("\(certificateDirectory)/\(name)") }
     let name = JSONValue.string(Kubeconfig.name)

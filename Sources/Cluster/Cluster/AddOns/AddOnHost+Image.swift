@@ -12,7 +12,8 @@ extension AddOnHost {
   private var repository: String { "keelson.invalid/addons/\(addOn.name)" }
   private var images: ImageDirectory { ImageDirectory(directory.images) }
 
-  /// Finds the programs of the add-on's image, and throws unless this host can make and run it.
+  /// Returns the programs to include in the add-on's image. Throws if this host cannot build and
+  /// run the image.
   func programsToPack() throws -> [String] {
     guard !addOn.packedPrograms.isEmpty else { return [] }
     guard !plan.nodes.isEmpty, plan.nodeSettings.runtime == .containers, plan.network.isOn else {
@@ -36,7 +37,8 @@ extension AddOnHost {
     return addOn.packedPrograms.map(\.name)
   }
 
-  /// Packs the programs and Keelson itself. Nodes never collect a built image that has a tag.
+  /// Builds an image with the programs and Keelson itself. Nodes never garbage-collect a built
+  /// image that has a tag.
   func buildImage(of programs: [String], into image: inout AddOnContext.Image) throws {
     let keelson = try Machine.executablePath()
     image.name = repository + ":host"
@@ -45,7 +47,7 @@ extension AddOnHost {
     image.digest = built.digest.description
   }
 
-  /// Removes the add-on's images, and returns false while a pod still holds one.
+  /// Removes the add-on's images. Returns false if a pod still uses one.
   func removeImages() throws(ImageError) -> Bool {
     for image in try images.catalog().images where image.repository == repository {
       do {
@@ -54,7 +56,7 @@ extension AddOnHost {
         return false
       }
     }
-    // An enabling that was interrupted may have packed half an image.
+    // An interrupted `enable` may have left a partial image.
     if !addOn.packedPrograms.isEmpty { try images.removeLeftovers() }
     return true
   }

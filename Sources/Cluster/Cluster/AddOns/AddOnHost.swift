@@ -5,7 +5,7 @@ public import CommandKit
 import Cryptography
 import Linux
 
-/// The part of an add-on that lies on the host which has enabled it.
+/// The files of an add-on on the host that enabled it.
 ///
 ///     addons/NAME/addon.json   the settings, the port and the password
 ///     addons/NAME/kubeconfig   for the add-on's process
@@ -32,8 +32,9 @@ public struct AddOnHost {
   var standbyMarker: String { path + "/standby" }
   private var installationFile: String { path + "/addon.json" }
 
-  /// Lists the add-ons of this host with their bundles. One whose file is damaged must not hold up
-  /// the cluster, so it is left out here, and `keelson addon list` tells of it.
+  /// Returns the add-ons that are enabled on this host, with their bundles. An add-on with a
+  /// corrupt file is skipped, so that it does not block the cluster; `keelson addon list` reports
+  /// it.
   static func enabled(
     _ plan: ClusterPlan, in directory: ClusterDirectory
   ) -> [(host: AddOnHost, bundle: AddOnBundle)] {
@@ -69,7 +70,7 @@ public struct AddOnHost {
     !plan.ports.contains(port) && Socket.isFree(port, at: .anyV4)
   }
 
-  /// Gathers all facts but the image, which only the objects need.
+  /// Returns the context without the image, which only the API objects need.
   func context(_ installation: AddOnInstallation) -> AddOnContext {
     var context = AddOnContext()
     context.clusterDirectory = directory.path
@@ -86,19 +87,19 @@ public struct AddOnHost {
     return context
   }
 
-  /// Writes the add-on's files. From now on the host's upkeep makes and renews its certificates.
+  /// Writes the add-on's files. The host's periodic sync then issues and renews its certificates.
   func install(_ installation: AddOnInstallation, bundle: AddOnBundle) throws {
     if bundle.process != nil { try Files.makeDirectories(dataDirectory) }
     try Files.update(installationFile, to: installation.encoded)
     for (name, text) in bundle.files { try Files.update("\(path)/\(name)", to: Bytes(text)) }
   }
 
-  /// Takes the add-on out of this host's plan, so that nothing starts or renews it any more.
+  /// Removes the add-on from this host's plan, so that it is no longer started or renewed.
   func deregister() throws {
     try directory.withFilesLocked { try Files.removeTree(installationFile) }
   }
 
-  /// Removes the files of an add-on that was withdrawn and whose process has ended.
+  /// Removes the files of a deregistered add-on whose process has exited.
   func removeFiles(purges: Bool) throws {
     let addOnFiles = Files.exists(path) ? try Files.list(path).map { "\(path)/\($0)" } : []
     let log = directory.log(of: processName)

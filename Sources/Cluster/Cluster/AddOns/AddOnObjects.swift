@@ -11,7 +11,7 @@ import Linux
 struct AddOnObjects {
   let addOn: String
   let api: APIClient
-  /// Every wait ends at this time.
+  /// The deadline for all waits.
   let deadline: Instant
 
   /// An object that was not removed, and the reason.
@@ -20,12 +20,12 @@ struct AddOnObjects {
   private var recordAddress: ObjectAddress { AddOnRecord.address(of: addOn) }
   var timeLeft: Duration { max(.seconds(1), deadline - Machine.now()) }
 
-  /// Returns nil if the cluster has nothing of the add-on.
+  /// Returns nil if the cluster has no record of the add-on.
   func record() async throws -> AddOnRecord? {
     try await api.get(recordAddress.path).map { try AddOnRecord(addOn, configMap: $0) }
   }
 
-  /// If two hosts write a new record at once, one of them fails here.
+  /// If two hosts create the record concurrently, one of them fails here.
   func save(_ record: AddOnRecord, isNew: Bool = false) async throws {
     guard isNew else { return try await apply(record.configMap, at: recordAddress) }
     try await api.create(record.configMap, in: recordAddress.collectionPath)
@@ -45,7 +45,7 @@ struct AddOnObjects {
   }
 
   /// Watches an object until it meets the condition, and returns false at the deadline. The
-  /// condition gets nil while there is no such object.
+  /// condition receives nil while the object does not exist.
   func wait(for address: ObjectAddress, until condition: (JSONValue?) -> Bool) async throws -> Bool
   {
     try await api.wait(for: address.watchPath, within: timeLeft) { condition($0.first) } != nil
@@ -66,8 +66,8 @@ struct AddOnObjects {
     for write in cleanup.writes(cache) { _ = try await api.perform(write) }
   }
 
-  /// Removes those of the objects that are the add-on's own, the last one first, and returns those
-  /// that have to stay. Only a purge takes claims.
+  /// Deletes the objects that belong to the add-on, in reverse order, and returns those that must
+  /// be retained. PVCs are deleted only by a purge.
   func remove(_ addresses: [ObjectAddress], purges: Bool) async throws -> [RetainedObject] {
     var retained: [RetainedObject] = []
     let ordered = addresses.filter(\.holdsObjects) + addresses.filter { !$0.holdsObjects }
@@ -99,7 +99,8 @@ struct AddOnObjects {
     }
   }
 
-  /// Returns once the object is gone, with all that it owns and with the volume of a claim.
+  /// Deletes the object and waits until it is removed, along with its dependents and, for a PVC,
+  /// its volume.
   private func delete(_ object: JSONValue, at address: ObjectAddress) async throws {
     let ownsPods = object["spec"]?["template"] != nil
     try await api.delete(address.path + (ownsPods ? "?propagationPolicy=Foreground" : ""))
@@ -128,7 +129,7 @@ struct AddOnObjects {
 }
 
 extension APIClient {
-  /// Names an object of any kind that would be lost with the namespace.
+  /// Describes an object of any kind that would be lost if the namespace were deleted.
   public func remainingObject(ofNamespace namespace: String) async throws -> String? {
     let groups = try await get("/apis")?["groups"]?.array ?? []
     let versions = ["v1"] + groups.compactMap { $0["preferredVersion"]?["groupVersion"]?.string }
@@ -148,7 +149,7 @@ extension APIClient {
 }
 
 extension ObjectAddress {
-  /// This command explains what holds the object up.
+  /// The command that explains why the object is stuck.
   public var whyCommand: String {
     "keelson why \(kind.lowercased())/\(name)" + (namespace.map { " -n \($0)" } ?? "")
   }

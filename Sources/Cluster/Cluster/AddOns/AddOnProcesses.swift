@@ -3,19 +3,20 @@ import Base
 import CommandKit
 import Linux
 
-/// Has the supervisor run the processes of the add-ons that are enabled on this host.
+/// Configures the supervisor to run the processes of the add-ons that are enabled on this host.
 struct AddOnProcesses {
   let plan: ClusterPlan
   let directory: ClusterDirectory
 
   static let grace = Duration.seconds(10)
 
-  /// These name the processes of all add-ons, since an interrupted `disable` may leave one.
+  /// The process names of all add-ons, because an interrupted `disable` may leave a process
+  /// running.
   var names: [String] {
     AddOn.all.map { AddOnHost(addOn: $0, plan: plan, directory: directory).processName }
   }
 
-  /// The processes that are to run, by name, each with its command line behind `keelson`.
+  /// The processes that should run, each with its name and its arguments to `keelson`.
   var desired: [(name: String, arguments: [String])] {
     AddOnHost.enabled(plan, in: directory).compactMap { host, bundle in
       bundle.process.map {
@@ -24,7 +25,7 @@ struct AddOnProcesses {
     }
   }
 
-  /// Brings the add-ons' rows of the supervisor's table up to date, and leaves all others alone.
+  /// Updates the add-on rows in the supervisor's table, and leaves the other rows unchanged.
   func updateTable() throws {
     let files = ClusterFiles(directory: directory)
     try directory.withFilesLocked {
@@ -36,7 +37,7 @@ struct AddOnProcesses {
     }
   }
 
-  /// Ends the processes whose arguments have changed. The supervisor starts them again.
+  /// Stops the processes whose arguments have changed. The supervisor restarts them.
   func stopOutdated() throws {
     let processes = try ClusterProcesses(directory: directory)
     for (name, arguments) in desired {
@@ -48,7 +49,7 @@ struct AddOnProcesses {
     }
   }
 
-  /// Takes the process of a withdrawn add-on out of the table, and ends it for good.
+  /// Removes the process of a deregistered add-on from the table, and stops it permanently.
   func stop(_ name: String) throws {
     try updateTable()
     let processes = try ClusterProcesses(directory: directory)

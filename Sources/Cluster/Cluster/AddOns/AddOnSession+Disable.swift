@@ -5,13 +5,14 @@ import KubeClientCore
 import Linux
 
 extension AddOnSession {
-  /// Removes all that the add-on has made. Its data stays unless `purges` is set, and so does
-  /// whatever holds a user's objects. It may be cut short and repeated.
+  /// Removes everything that the add-on created, except objects that contain a user's objects. Its
+  /// data is retained unless `purges` is set. Safe to interrupt and repeat.
   func disable(purges: Bool) async throws {
     let lock = try await acquireLock()
     try await checkDependents()
     let existingRecord = try await recordForUpdate()
-    // After the store was restored from a backup, the host may have more than the record says.
+    // After the store is restored from a backup, the host may have files that the record does not
+    // list.
     var record = existingRecord ?? AddOnRecord(addOn, host: hostName)
     record.state = .disabling
     if existingRecord != nil { try await objects.save(record) }
@@ -51,7 +52,7 @@ extension AddOnSession {
     }
   }
 
-  /// A node lets go of an image a moment after the pod has left the API.
+  /// A node releases an image shortly after the pod is removed from the API.
   private func removeImages() async throws {
     try await loop.pollUntil(within: objects.timeLeft) {
       CommandError(

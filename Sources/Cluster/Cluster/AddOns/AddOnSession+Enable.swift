@@ -6,8 +6,8 @@ import KubeClientCore
 import Linux
 
 extension AddOnSession {
-  /// Makes the add-on what this version and the settings say, and waits until it is healthy. It
-  /// goes by what it finds, so it may be cut short and repeated.
+  /// Reconciles the add-on with this version and the settings, and waits until it is healthy. Safe
+  /// to interrupt and repeat.
   public func enable(assigning assignments: [String]) async throws {
     let programs = try host.programsToPack()
     _ = try addOn.choices(after: assignments, earlier: [:])
@@ -21,7 +21,7 @@ extension AddOnSession {
     var installation = try host.installation() ?? host.newInstallation()
     installation.choices = try addOn.choices(after: assignments, earlier: record.choices)
     var context = host.context(installation)
-    // The first plan is made without the image, so that a refusal leaves nothing behind.
+    // The first plan omits the image, so that a rejection leaves nothing to clean up.
     var changes = try await changes(to: addOn.bundle(context), from: record)
     record.begin(changes, on: hostName)
     try await objects.save(record, isNew: existingRecord == nil)
@@ -66,7 +66,7 @@ extension AddOnSession {
     return try EnablingPlan(addOn, bundle: bundle, record: record, live: live)
   }
 
-  /// Returns the outdated objects that had to stay.
+  /// Applies the changes and returns the obsolete objects that could not be deleted.
   private func applyChanges(_ changes: EnablingPlan) async throws -> [ObjectAddress] {
     for address in changes.reused {
       steps.done("found", "\(address) already exists and is not managed by the add-on")

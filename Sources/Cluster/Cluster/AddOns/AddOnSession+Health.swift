@@ -11,7 +11,7 @@ import Linux
 import Transport
 
 extension AddOnSession {
-  /// Says what is wrong with an enabled add-on now, or returns nil if it is healthy.
+  /// Returns the current problem of an enabled add-on, or nil if it is healthy.
   func healthProblem(of record: AddOnRecord) async throws -> String? {
     for address in record.objects {
       if let healthProblem = try await healthProblem(of: address) { return healthProblem }
@@ -19,7 +19,7 @@ extension AddOnSession {
     return try await processProblem(record)
   }
 
-  /// Waits until the add-on is healthy, and throws the reason if it is not at the deadline.
+  /// Waits until the add-on is healthy. Throws the current problem at the deadline.
   func awaitHealth(of record: AddOnRecord) async throws {
     for address in record.objects { try await awaitHealth(of: address) }
     var lastProblem: String?
@@ -71,7 +71,7 @@ extension AddOnSession {
     }
   }
 
-  /// A workload's trouble comes with that of its pods.
+  /// Returns the problem of an object. For a workload, it includes the problem of one of its pods.
   private func healthProblem(of address: ObjectAddress) async throws -> String? {
     let object = try await objects.api.get(address.path)
     guard let healthProblem = address.unhealthyReason(of: object) else { return nil }

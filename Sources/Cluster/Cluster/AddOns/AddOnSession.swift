@@ -6,7 +6,8 @@ public import EventLoop
 import KubeClient
 import Linux
 
-/// One run of `keelson addon` for one add-on, with its part on this host and in the cluster.
+/// One run of `keelson addon` for one add-on, which manages its files on this host and its objects
+/// in the cluster.
 public struct AddOnSession {
   let host: AddOnHost
   let objects: AddOnObjects
@@ -17,10 +18,10 @@ public struct AddOnSession {
   var plan: ClusterPlan { host.plan }
   var directory: ClusterDirectory { host.directory }
   var processes: AddOnProcesses { AddOnProcesses(plan: plan, directory: directory) }
-  /// A record names this host so.
+  /// The name of this host in add-on records.
   var hostName: String { plan.membership?.host.name ?? "" }
 
-  /// Throws unless this is a control host on which the cluster runs.
+  /// Throws unless this is a control plane host on which the cluster is running.
   public init(_ host: AddOnHost, timeout: Duration, loop: EventLoop) throws {
     try host.plan.requireControlPlane()
     guard try ClusterProcesses(directory: host.directory).isSupervised() else {
@@ -33,7 +34,7 @@ public struct AddOnSession {
     self.loop = loop
   }
 
-  /// Makes a session for another add-on, with the same deadline.
+  /// Returns a session for another add-on, with the same deadline.
   func session(for other: AddOn) throws -> AddOnSession {
     let host = AddOnHost(addOn: other, plan: plan, directory: directory)
     return try AddOnSession(host, timeout: objects.timeLeft, loop: loop)
@@ -41,7 +42,7 @@ public struct AddOnSession {
 
   func isEnabled() async throws -> Bool { try await objects.record()?.state == .enabled }
 
-  /// Waits until no other command changes what runs on this host.
+  /// Acquires the lock that serializes commands that change this host's processes.
   func acquireLock() async throws -> FileDescriptor {
     let lock = try Files.open(directory.upLock, [.write, .create], mode: 0o600)
     try await loop.pollUntil(within: objects.timeLeft) {
@@ -54,8 +55,8 @@ public struct AddOnSession {
     return lock
   }
 
-  /// Reads the record in order to change it, and throws if that is another host's business. The
-  /// add-on of a host that has left the cluster is anybody's.
+  /// Reads the record for an update. Throws if another host owns the add-on. Any host may take over
+  /// an add-on whose host has left the cluster.
   func recordForUpdate() async throws -> AddOnRecord? {
     guard let record = try await objects.record() else { return nil }
     guard !plan.otherServers(with: .controlPlane).contains(where: { $0.name == record.host }) else {

@@ -4,7 +4,8 @@ import ClusterCore
 import CommandKit
 
 extension ClusterPlan {
-  /// Says where the cluster's components serve their metrics, under kube-prometheus' job names.
+  /// Returns the metrics endpoints of the cluster's components, under the job names of
+  /// kube-prometheus.
   func monitoredComponents(in directory: ClusterDirectory) -> AddOnContext.Components {
     var monitored = AddOnContext.Components()
     let hostAddress = membership?.host.address ?? .loopback
@@ -30,7 +31,8 @@ extension ClusterPlan {
     return monitored
   }
 
-  /// On several hosts these components serve only their own loopback, so the agents relay them.
+  /// In a multi-host cluster, these components listen only on loopback, so the agents relay their
+  /// metrics.
   private var relayedMetricsTargets: [String] {
     let controlPlaneTargets = ClusterComponent.Role.allCases.map {
       "kube-\($0.rawValue)=/metrics/\($0.rawValue),node-role.kubernetes.io/control-plane"

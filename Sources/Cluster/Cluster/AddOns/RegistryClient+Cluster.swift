@@ -9,7 +9,8 @@ import KubeClient
 import KubeClientCore
 
 extension RegistryClient {
-  /// Makes a client that acts as the cluster's administrator, and throws if there is no registry.
+  /// Creates a client with cluster administrator credentials. Throws if the registry is not
+  /// enabled.
   public init(plan: ClusterPlan, directory: ClusterDirectory, loop: EventLoop) async throws {
     try plan.requireControlPlane()
     let api = try APIClient(kubeconfig: directory.kubeconfig, loop: loop)
@@ -23,7 +24,8 @@ extension RegistryClient {
 }
 
 extension ClusterPlan {
-  /// Returns the files by which a command on this host and the cluster's registry trust each other.
+  /// Returns the mutual TLS settings for a command on this host that connects to the cluster's
+  /// registry.
   public func registryAccess(in directory: ClusterDirectory) -> TLSSettings {
     let leaf = "api/" + (apiServers.isEmpty ? nodes.first ?? "" : "kubernetes-admin")
     let credentials = TLSCredentials(

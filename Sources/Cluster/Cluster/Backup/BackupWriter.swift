@@ -16,7 +16,8 @@ final class BackupWriter {
   /// Whether a write fails if it would use the `BackupReserve`.
   var keepsReserve = false
 
-  /// An error of the archive. Unlike an error of the data's source, it ends the backup.
+  /// An error in writing the archive. Unlike an error in reading the source data, it aborts the
+  /// backup.
   struct Failure: Error {
     let cause: any Error
 

@@ -8,12 +8,12 @@ import NodeAgent
 import NodeAgentCore
 import StoreClient
 
-/// Temporary members with copies of the data of a stopped host's members, for a backup. Each is a
-/// cluster of its own on loopback, so it needs neither a quorum nor the host's old address.
+/// Temporary store members that serve copies of a stopped host's data for a backup. Each is a
+/// single-member cluster on loopback, so it needs neither a quorum nor the host's old address.
 final class StoppedStore {
   private(set) var endpoints: [String] = []
   private let access: StoreAccess
-  /// It keeps the host from starting during the backup.
+  /// Prevents the host from starting during the backup.
   private let lock: FileDescriptor
   private var processes: [Process] = []
 

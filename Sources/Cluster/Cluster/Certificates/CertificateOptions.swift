@@ -3,7 +3,7 @@ import ClusterCore
 import CommandKit
 import JSON
 
-/// The flags of `up` that say how long certificates last. Nil leaves a term as it is.
+/// The flags of `up` that set certificate validity periods. Nil leaves a period unchanged.
 struct CertificateOptions {
   private let leafValidity: Duration?
   private let caValidity: Duration?
@@ -39,9 +39,9 @@ struct CertificateOptions {
   }
 }
 
-/// The terms stand in `cluster.json`, in seconds.
+/// The JSON encoding for `cluster.json`, with durations in seconds.
 extension CertificateValidity {
-  /// Fails if the value is not one that `json` gives.
+  /// Fails if the JSON is malformed or the periods are invalid.
   init?(_ json: JSONValue) {
     guard let leaf = json["leafSeconds"]?.int64, let authority = json["authoritySeconds"]?.int64
     else { return nil }

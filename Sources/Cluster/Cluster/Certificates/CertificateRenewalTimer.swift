@@ -3,19 +3,20 @@ import CommandKit
 import EventLoop
 import Linux
 
-/// The supervisor's part in the upkeep of certificates: it sees to them when something falls due.
+/// The supervisor's timer that renews certificates and rotates CAs when they are due.
 final class CertificateRenewalTimer {
   private let directory: ClusterDirectory
   private let loop: EventLoop
   private let logger: Logger
   private var timer: LoopTimer?
-  /// Within these times of the wall clock the files need no look.
+  /// The wall clock range in which the files need no check.
   private var idlePeriod: Range<WallTime>?
 
-  /// Timers do not count a suspension and do not follow a clock that is set, so the clock is read
-  /// this often.
+  /// The interval between checks of the wall clock. Timers ignore system suspension and clock
+  /// adjustments.
   private static let clockCheckInterval = Duration.seconds(10)
-  /// `keelson certs` may have brought a step forward, or somebody may have removed a file.
+  /// The longest time between syncs, because `keelson certs` may have advanced a rotation, or a
+  /// file may have been removed.
   private static let idlePeriodMax = Duration.seconds(3600)
   private static let retryDelay = Duration.seconds(30)
 
@@ -25,8 +26,8 @@ final class CertificateRenewalTimer {
     self.logger = logger
   }
 
-  /// Has the files looked at soon, since the cluster's terms may have changed. `up` has just seen
-  /// to them, and the processes that it starts need the processor more.
+  /// Schedules a sync, because the validity settings may have changed. It is delayed because `up`
+  /// has just synced the files, and the starting processes need the CPU.
   func syncSoon() {
     idlePeriod = nil
     scheduleCheck(after: .seconds(2))
@@ -52,7 +53,7 @@ final class CertificateRenewalTimer {
       WallTime(milliseconds: now.milliseconds + time.milliseconds)
     }
     do {
-      // On one host of several the keeper sees to them.
+      // In a multi-host cluster, the host agent renews the certificates.
       guard let plan = try ClusterPlan.read(directory), plan.membership == nil else {
         return now..<later(by: Self.idlePeriodMax)
       }

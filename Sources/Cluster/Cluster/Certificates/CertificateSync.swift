@@ -4,20 +4,20 @@ import CommandKit
 import Cryptography
 import Linux
 
-/// Brings a cluster's certificates up to date: it makes the missing ones, takes the steps of
-/// rollovers, and replaces the leaves that are due.
+/// Reconciles a cluster's certificates: creates missing ones, advances CA rotations, and renews
+/// leaf certificates that are due.
 ///
-/// It goes by the files and the clock alone, so it may be cut short or repeated at any time.
-/// Running processes read their files again for each new connection.
+/// It depends only on the files and the clock, so it is safe to interrupt and repeat. Running
+/// processes reload the files for each new connection.
 struct CertificateSync {
   let plan: ClusterPlan
   let directory: ClusterDirectory
-  /// These trust domains take the next step of a rollover now, whether it is due or not.
+  /// The trust domains that advance their CA rotation now, even if it is not due.
   var rotated: Set<TrustDomain> = []
-  /// All leaves are replaced, whether they are due or not.
+  /// Whether all leaf certificates are renewed, even if they are not due.
   var renewsAll = false
-  /// A trust domain without an authority gets one. That shuts everybody out, so only `up` may do
-  /// it.
+  /// Whether a CA is created for a trust domain that has none. This invalidates all existing
+  /// clients, so only `up` may set it.
   var createsMissingCAs = false
   var scope = Scope.everything
   /// The hosts that a rotation waits for, unless `isForced` is set.
@@ -26,24 +26,24 @@ struct CertificateSync {
   /// Whether CAs that are not valid now are replaced. No other rotation step is taken then.
   var replacesInvalid = false
 
-  /// Where several hosts share the authorities, these change in the store and the leaves on each
-  /// host.
+  /// The certificates to update. In a multi-host cluster, CAs are updated in the store and leaf
+  /// certificates on each host.
   enum Scope { case everything, authorities, leaves }
 
   struct Outcome {
     var domainsWithNewCA: [TrustDomain] = []
     var steps: [(domain: TrustDomain, step: CARotationState.Step)] = []
-    /// The number of certificates that were made, authorities among them.
+    /// The number of certificates issued, including CAs.
     var issuedCount = 0
-    /// Nothing is to be done before this time.
+    /// The earliest time at which more work is due.
     var nextDue = WallTime(milliseconds: .max)
   }
 
   private var files: PKIDirectory { PKIDirectory(cluster: directory) }
   private var settings: CertificateValidity { plan.certificateValidity }
 
-  /// Waits for its turn, since `up`, `certs` and the supervisor may all be at it. One trust
-  /// domain's trouble does not hold up the others, and is thrown at the end.
+  /// Runs under a lock, because `up`, `certs` and the supervisor may run concurrently. A failure in
+  /// one trust domain does not block the others, and is thrown at the end.
   func run() throws -> Outcome {
     let lock = try Files.open(directory.pkiLock, [.write, .create], mode: 0o600)
     try lock.lock()
@@ -76,7 +76,7 @@ struct CertificateSync {
     return outcome
   }
 
-  /// Returns the authority that signs from now on.
+  /// Creates or rotates the domain's CAs as needed, and returns the signing CA.
   private func syncCAs(
     _ domain: TrustDomain, at now: WallTime, _ outcome: inout Outcome
   ) throws -> CertificateAuthority {
@@ -153,8 +153,8 @@ struct CertificateSync {
     try Files.replace(directory.kubeconfig, with: desired)
   }
 
-  /// A controller manager reads the authorities that it publishes and signs with only at its start.
-  /// The supervisor starts it again.
+  /// A controller manager reads the CAs that it publishes and signs with only at startup, so it is
+  /// stopped when they change. The supervisor restarts it.
   private func restartOutdatedControllerManagers() throws {
     let processes = try ClusterProcesses(directory: directory)
     guard try processes.isSupervised() else { return }

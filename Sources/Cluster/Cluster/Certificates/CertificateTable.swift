@@ -7,14 +7,14 @@ import Cryptography
 /// The table of `keelson certs`: the expiry time and next scheduled action of each certificate.
 struct CertificateTable {
   private var rows = [["NAME", "DOOR", "ENDS", "LEFT", "NEXT"]]
-  /// Every certificate that the cluster needs is there, holds now, and is not overdue.
+  /// Whether every required certificate exists, is currently valid and is not overdue for renewal.
   private(set) var isHealthy = true
   private let now: WallTime
 
   init(_ plan: ClusterPlan, directory: ClusterDirectory, now: WallTime) throws {
     self.now = now
     let files = PKIDirectory(cluster: directory)
-    // A damaged key of tokens stops the next start, so it is an error here too.
+    // A corrupt service account key prevents the next start, so it is also an error here.
     _ = try files.key(PKIDirectory.serviceAccounts)
     let leaves = LeafCertificateSpec.all(of: plan, in: directory).sorted { $0.name < $1.name }
     for domain in plan.domains {

@@ -5,8 +5,8 @@ import Cryptography
 import EventLoop
 import Linux
 
-/// Brings the certificates of any kind of host up to date. A host that has the CAs' keys signs for
-/// itself, and another one asks a registrar.
+/// Updates the certificates of a host of any role. A host with the CA keys signs its own
+/// certificates, and other hosts request them from a bootstrap server.
 struct HostCertificateSync {
   let plan: ClusterPlan
   let directory: ClusterDirectory
@@ -19,8 +19,8 @@ struct HostCertificateSync {
 
   private var files: PKIDirectory { PKIDirectory(cluster: directory) }
 
-  /// Replaces the leaves that are due, or all. It takes no step of a rollover that other hosts
-  /// would have to know of.
+  /// Renews the leaf certificates that are due, or all of them. It never advances a CA rotation
+  /// that affects other hosts.
   func run(renewsAll: Bool = false) async throws -> Outcome {
     var sync = CertificateSync(plan: plan, directory: directory, renewsAll: renewsAll)
     guard plan.membership != nil else { return try sync.run() }
@@ -89,8 +89,8 @@ struct HostCertificateSync {
     }
   }
 
-  /// Takes the steps of CA rotations that are due, and the next step for each of `domains`. A
-  /// multi-host cluster takes them in the store, where every host agent sees them.
+  /// Performs the CA rotation steps that are due, and the next step for each of `domains`. A
+  /// multi-host cluster records them in the store, where every host agent sees them.
   func rotate(_ domains: Set<TrustDomain>, isForced: Bool = false) async throws -> Outcome {
     guard plan.membership != nil else {
       return try CertificateSync(plan: plan, directory: directory, rotated: domains).run()
@@ -118,7 +118,7 @@ struct HostCertificateSync {
     -> Outcome
   {
     let (current, revision) = try await store.sharedCAs()
-    // This host must not miss a step either.
+    // Apply the stored CAs first, so that this host does not skip a step.
     try current.save(in: directory)
     _ = try await run()
     var sync = try stagedSync()
@@ -160,7 +160,7 @@ struct HostCertificateSync {
     return outcome
   }
 
-  /// Steps are taken in another directory, so that they take effect together or not at all.
+  /// Returns a sync that works in a staging directory, so that its steps take effect atomically.
   private func stagedSync() throws -> CertificateSync {
     let staging = try ClusterDirectory("\(directory.run)/draft-\(Machine.processID)")
     return CertificateSync(plan: plan, directory: staging, scope: .authorities)

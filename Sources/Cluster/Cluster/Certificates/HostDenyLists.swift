@@ -51,7 +51,7 @@ struct HostDenyLists {
 }
 
 extension HostStore {
-  /// Returns a description of the access that a removed host has lost, and of what it keeps.
+  /// Describes the access that a removed host has lost and the access that it retains.
   func revocationNotice(for host: Host, in directory: ClusterDirectory) async throws -> String {
     let records = try await records()
     let hosts = try records.allHosts(historyIn: directory)

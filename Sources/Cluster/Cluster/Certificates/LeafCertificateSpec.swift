@@ -5,7 +5,7 @@ import Cryptography
 import Daemons
 import NodeAgentCore
 
-/// A certificate that a cluster needs for one side of one trust domain.
+/// The specification of a leaf certificate that a client or server in one trust domain needs.
 struct LeafCertificateSpec {
   /// The name of its files in `pki`, such as `clients/root`.
   let name: String
@@ -16,18 +16,23 @@ struct LeafCertificateSpec {
   var hostNames: [String] = []
   var addresses: [String] = []
 
-  /// Extension servers believe the user that a client of this name tells them. No node can have it.
+  /// The CN of the front proxy. Extension API servers trust the user identity that this client
+  /// forwards. No node can have this name.
   static let frontProxyName = "system:auth-proxy"
   static let frontProxyFile = "agents/front-proxy"
-  /// Where one CA signs everything, members know each other by this CN, which no node can have.
+  /// The CN by which members authenticate each other when there is a single CA. No node can have
+  /// this name.
   static let peerName = "keelson:member"
-  /// A host shows this leaf to registrars, and a registrar shows that one to hosts.
+  /// The file names of a host's client certificate for bootstrap servers, and of a bootstrap
+  /// server's serving certificate.
   static let (hostFile, bootstrapServerFile) = ("hosts/client", "hosts/registrar")
-  /// A cluster without nodes gets one certificate for the port that so many hollow ones share.
+  /// The number of hollow nodes that share one serving certificate in a cluster without nodes.
   private static let hollowNodesMax = 1000
-  /// Its names never change, and to look for each of them would take a second.
+  /// The certificate of the hollow nodes. Its names are not checked, because they never change and
+  /// the check would take a second.
   private static let hollowFile = "agents/hollow"
-  /// Pods know the API server by these. Its Service has the first address of the range.
+  /// The in-cluster names of the API server. Its Service has the first address of the Service
+  /// range.
   private static let serviceNames = [
     "kubernetes", "kubernetes.default", "kubernetes.default.svc",
     "kubernetes.default.svc.cluster.local",
@@ -40,7 +45,7 @@ struct LeafCertificateSpec {
       addresses: addresses, now: now, validity: validity)
   }
 
-  /// Lists the leaves that the plan's host needs.
+  /// Returns the leaf certificates that the plan's host needs.
   static func all(of plan: ClusterPlan, in directory: ClusterDirectory, withAddOns: Bool = true)
     -> [LeafCertificateSpec]
   {
@@ -73,7 +78,8 @@ struct LeafCertificateSpec {
     return leaves
   }
 
-  /// Tells whether a certificate is this leaf, by the present signer, and need not be replaced yet.
+  /// Returns whether a certificate matches this specification, is signed by the current signer, and
+  /// is not due for renewal.
   func isSatisfied(
     by certificate: Certificate, signer: Certificate, at now: WallTime, validity: Duration
   ) -> Bool {
@@ -82,7 +88,7 @@ struct LeafCertificateSpec {
       && !certificate.lifetime.isDue(at: now, validity: validity)
   }
 
-  /// Returns the O by which a registrar knows this very host.
+  /// Returns the organization (O) by which a bootstrap server identifies one host.
   static func group(ofUID uid: String) -> String { "host:" + uid }
 
   /// Returns the DNS name by which a deny list selects the client certificates of one host.
@@ -92,7 +98,7 @@ struct LeafCertificateSpec {
   /// certificate to other machines, so that one is not.
   var isRevocable: Bool { usage != .server && name != "api/kubernetes-admin" }
 
-  /// Returns the certificate that a node's agent, proxy and name server show to the store.
+  /// Returns the store client certificate of a node's agent, proxy and DNS server.
   static func storeClient(ofNode node: String, in plan: ClusterPlan) -> LeafCertificateSpec {
     plan.hasNodePorts
       ? LeafCertificateSpec(

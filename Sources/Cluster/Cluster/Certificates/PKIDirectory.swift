@@ -10,14 +10,14 @@ import Linux
 struct PKIDirectory {
   let cluster: ClusterDirectory
 
-  /// Service accounts' tokens are signed with a key of this name.
+  /// The name of the key that signs service account tokens.
   static let serviceAccounts = "service-accounts"
 
   private static let deletionAdvice = "delete the file so that it is regenerated"
   private static let bundles = ParsedFiles { try Certificate.all(inPEM: $0) }
   private static let keys = ParsedFiles { try PrivateKey(pem: $0) }
 
-  /// Reads the certificates of one file, of which a missing file has none.
+  /// Reads the certificates in one file. Returns none if the file is missing.
   func certificates(_ name: String, ifDamaged advice: String = deletionAdvice) throws
     -> [Certificate]
   {
@@ -63,8 +63,8 @@ struct PKIDirectory {
     try move(cluster.certificate(pendingName), to: cluster.certificate(name))
   }
 
-  /// Completes a replacement that was cut short between its two renames. That matters for a leaf by
-  /// which its successor has to be asked for.
+  /// Completes a replacement that was interrupted between its two renames. This matters for a
+  /// certificate that is needed to request its own renewal.
   func finishReplacement(of name: String) throws {
     let pendingName = name + TLSCredentials.pendingSuffix
     try cluster.withFilesLocked {
@@ -84,7 +84,7 @@ struct PKIDirectory {
     }
   }
 
-  /// Makes the key that signs tokens, and its public half, where one of them is missing.
+  /// Creates the service account signing key and its public key if either is missing.
   func ensureServiceAccountKey() throws {
     let name = Self.serviceAccounts
     let existing = try key(name)
@@ -125,7 +125,7 @@ struct PKIDirectory {
 }
 
 extension Certificate {
-  /// A certificate's validity begins before its making, for the sake of clocks that are behind.
+  /// The lifetime from the time of issue. `notBefore` is earlier, to tolerate clock skew.
   var lifetime: CertificateLifetime {
     let start = notBefore.milliseconds + CertificateProfile.backdating.milliseconds
     return CertificateLifetime(start: WallTime(milliseconds: start), end: notAfter)

@@ -4,21 +4,21 @@ import Cryptography
 import JSON
 import Linux
 
-/// The authorities of a cluster of several hosts, as the store has them. Each host keeps a copy,
-/// from which it makes the files in `pki`.
+/// The CAs of a multi-host cluster, as stored in the store. Each host saves a copy, from which it
+/// generates the files in `pki`.
 ///
-/// The keys are sealed by the cluster's key, which only control hosts have. So neither a node nor a
-/// backup of the store gives them away.
+/// The private keys are encrypted with the cluster key, which only control plane hosts have.
+/// Neither a node nor a backup of the store exposes them.
 struct SharedCAs: Hashable, Sendable {
-  /// It grows with each change, so that no host goes back to an older copy.
+  /// Increases with each change, so that no host reverts to an older copy.
   var generation: Int64
-  /// By trust domain, the trusted certificates in PEM, the signer first.
+  /// The trusted PEM certificates of each trust domain, with the signer first.
   private let trusted: [String: String]
   private let sealedKeys: Bytes
 
   private static let context = Bytes("authorities")
 
-  /// Takes what the files of a folder hold.
+  /// Reads the CAs from the files in a cluster directory.
   init(of plan: ClusterPlan, in directory: ClusterDirectory, key: SymmetricKey, generation: Int64)
     throws
   {
@@ -35,7 +35,7 @@ struct SharedCAs: Hashable, Sendable {
     sealedKeys = key.seal(Bytes(JSONValue.object(keys).text()), context: Self.context)
   }
 
-  /// Fails if the value is not one that `json` gives.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   init?(_ json: JSONValue?) {
     guard let generation = json?["generation"]?.int64, let trusted = json?["trusted"]?.object,
       let sealedKeys = json?["sealedKeys"]?.string.flatMap(Base64.decode)
@@ -53,14 +53,15 @@ struct SharedCAs: Hashable, Sendable {
     ]
   }
 
-  /// Returns a host's copy; nil where it has none.
+  /// Returns the host's saved copy, or nil if it has none.
   static func load(in directory: ClusterDirectory) throws -> SharedCAs? {
     guard Files.exists(directory.sharedCAsFile) else { return nil }
     let stored = try Files.read(directory.sharedCAsFile)
     return SharedCAs(try? JSONValue(parsing: stored))
   }
 
-  /// Makes this the host's copy, unless that is newer, and has the files agree with the copy.
+  /// Saves this value as the host's copy unless that copy is newer, and updates the CA files to
+  /// match the copy.
   func save(in directory: ClusterDirectory, replacesNewer: Bool = false) throws {
     try directory.withFilesLocked {
       var newest = self
@@ -72,7 +73,7 @@ struct SharedCAs: Hashable, Sendable {
     }
   }
 
-  /// Writes the certificates, and with the cluster's key the keys too.
+  /// Writes the CA certificates, and also the private keys if the cluster key is given.
   func unpack(into directory: ClusterDirectory, key: SymmetricKey?) throws {
     if let key {
       let keys = try keys(decryptedWith: key)
@@ -90,7 +91,7 @@ struct SharedCAs: Hashable, Sendable {
     }
   }
 
-  /// Returns the authorities that sign now.
+  /// Returns the current signing CA of each trust domain.
   func signers(key: SymmetricKey) throws -> [TrustDomain: CertificateAuthority] {
     let keys = try keys(decryptedWith: key)
     return try TrustDomain.allCases.reduce(into: [:]) { signers, domain in
@@ -123,7 +124,7 @@ struct SharedCAs: Hashable, Sendable {
 }
 
 extension SymmetricKey {
-  /// Reads the key that control hosts share; nil on other hosts.
+  /// Reads the key that control plane hosts share. Returns nil on other hosts.
   static func ofCluster(in directory: ClusterDirectory) throws -> SymmetricKey? {
     guard Files.exists(directory.clusterKey) else { return nil }
     let digits = try Files.read(directory.clusterKey).text.filter { !$0.isWhitespace }
@@ -135,7 +136,7 @@ extension SymmetricKey {
     return key
   }
 
-  /// Reads that key where the host has to have it.
+  /// Reads the cluster key, and throws if it is missing.
   static func ofControlPlaneHost(in directory: ClusterDirectory) throws -> SymmetricKey {
     guard let key = try ofCluster(in: directory) else {
       throw CommandError(

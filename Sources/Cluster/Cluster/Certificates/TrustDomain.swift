@@ -1,17 +1,16 @@
 public import CommandKit
 
-/// A kind of port with a CA of its own. A certificate is accepted only in its own trust domain.
+/// A group of endpoints with its own CA. A certificate is accepted only in its own trust domain.
 public enum TrustDomain: String, CaseIterable, Sendable {
   case storePeers = "peer-ca"
   case storeClients = "client-ca"
   case storeNodes = "node-ca"
   case api = "api-ca"
   case agents = "agent-ca"
-  /// Under `--pki=simple` it stands for all others, and the ports tell their clients by their
-  /// roles.
+  /// The single trust domain of `--pki=simple`. Servers then distinguish clients by their roles.
   case common = "ca"
 
-  /// The name of the authority's files in `pki`.
+  /// The name of the CA's files in `pki`.
   var caName: String { rawValue }
 
   var title: String {
@@ -27,13 +26,13 @@ public enum TrustDomain: String, CaseIterable, Sendable {
 }
 
 extension ClusterPlan {
-  /// The trust domains that have an authority in this cluster.
+  /// The trust domains that have a CA in this cluster.
   var domains: [TrustDomain] { TrustDomain.allCases.filter { ($0 == .common) == hasSingleCA } }
 
-  /// Returns the trust domain whose authority serves this one.
+  /// Returns the trust domain whose CA is used for the given one.
   func domain(for kind: TrustDomain) -> TrustDomain { hasSingleCA ? .common : kind }
 
-  /// Returns the file of the authorities that are trusted at a trust domain.
+  /// Returns the path of the CA bundle that a trust domain trusts.
   public func caBundlePath(_ kind: TrustDomain, in directory: ClusterDirectory) -> String {
     directory.certificate(domain(for: kind).caName)
   }

@@ -4,14 +4,14 @@ import CommandKit
 import Cryptography
 import Linux
 
-/// The authorities of one trust domain, as its files hold them.
+/// The CAs of one trust domain, as stored in its files.
 ///
-///     X-ca.crt        all that are trusted, the signer first
+///     X-ca.crt        all trusted CAs, the signer first
 ///     X-ca.key        the signer's key
 ///     X-ca-next.key   the successor's key, while there is one
 ///
-/// The keys say which certificate is which. So each step takes effect by one rename, and a crash
-/// within a step leaves files that mean either the state before it or the one after it.
+/// The keys determine the role of each certificate. Each step therefore takes effect with one
+/// rename, and a crash leaves the files in the state either before or after the step.
 struct TrustDomainCAs {
   let domain: TrustDomain
   private(set) var signer: CertificateAuthority
@@ -19,8 +19,8 @@ struct TrustDomainCAs {
   private(set) var predecessors: [Certificate] = []
   private let files: PKIDirectory
 
-  /// Reads the trust domain's files, and returns nil where it has none yet. Half of an authority is
-  /// an error: the other half may only be mislaid.
+  /// Reads the trust domain's files, and returns nil if it has none yet. Throws if only the
+  /// certificate or only the key exists, because the other file may be recoverable.
   init?(reading domain: TrustDomain, from files: PKIDirectory) throws {
     let paths = [files.cluster.certificate(domain.caName), files.cluster.key(domain.caName)]
     let advice =
@@ -46,7 +46,7 @@ struct TrustDomainCAs {
     predecessors = trusted
   }
 
-  /// Makes a trust domain's first authority.
+  /// Creates the first CA of a trust domain.
   init(
     creating domain: TrustDomain, in files: PKIDirectory, settings: CertificateValidity,
     now: WallTime
@@ -73,7 +73,7 @@ struct TrustDomainCAs {
     let next = domain.caName + Self.successorSuffix
     switch step {
     case .introduce:
-      // Some clients take the first authority of a name, so each gets a name of its own.
+      // Some clients try only the first CA with a given name, so each CA has a unique name.
       let name = "keelson \(domain.title) \(Hex.digits(Machine.randomWord()).prefix(8))"
       let newCA = try Self.createCA(named: name, settings, now)
       try files.write(newCA.key, as: next)
@@ -92,8 +92,8 @@ struct TrustDomainCAs {
     try writeTrusted()
   }
 
-  /// Puts the signer first, where a promotion was cut short. The controller manager signs as the
-  /// first certificate.
+  /// Moves the signer to the front of the bundle after an interrupted promotion. The controller
+  /// manager signs with the first certificate.
   func moveSignerFirst() throws {
     guard try files.certificates(domain.caName).first?.belongs(to: signer.key) != true else {
       return

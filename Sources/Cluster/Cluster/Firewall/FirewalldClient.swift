@@ -32,7 +32,7 @@ struct FirewalldClient {
     return FirewalldPolicy.allCases.filter { names.contains($0.rawValue[...]) }
   }
 
-  /// A new policy takes a reload, which must not close a port that someone depends on.
+  /// A new policy requires a reload, which must not close a port that was opened only at runtime.
   private func createPolicies() throws {
     let files =
       FirewalldPolicy.allCases.map { ("policies", $0.rawValue, $0.fileText) }

@@ -5,21 +5,22 @@ import CommandKit
 import Cryptography
 import Linux
 
-/// Makes the hosts of an inventory what it says, one after the other: observe, decide, change, and
-/// observe again.
+/// Reconciles the hosts of an inventory one at a time: it observes a host, applies one change, and
+/// observes it again.
 struct Fleet {
   private let inventory: FleetInventory
   let hosts: [RemoteHost]
   private let program: Bytes
   private let files: [String: Bytes]
   private var plan: FleetPlan
-  /// This host makes the tokens.
+  /// The host that creates the join tokens.
   private var registrar: RemoteHost?
   private let steps = StepPrinter()
   private(set) var changeCount = 0
   private(set) var failed: [String] = []
 
-  /// Reads the inventory at `path`, and the files that it names, which lie beside it.
+  /// Reads the inventory at `path`, and the files that it lists. Relative paths start at the
+  /// inventory's directory.
   init(inventory path: String) throws {
     func read(_ file: String) throws -> Bytes {
       do { return try Files.read(file) } catch { throw BadFlag("cannot read \(file): \(error)") }
@@ -51,14 +52,14 @@ struct Fleet {
       program: digest(program), files: files.mapValues(digest), unit: digest(RemoteHost.unit))
   }
 
-  /// With `isDryRun` nothing is changed.
+  /// Reconciles all hosts. With `isDryRun`, only prints the changes.
   mutating func run(isDryRun: Bool) throws {
     var observations: [String: FleetPlan.HostState] = [:]
     for host in hosts {
       attempt(on: host) { observations[host.name] = try $0.inspect(host) }
     }
     let clusters = hosts.compactMap { observations[$0.name]?.report?.cluster }
-    // A host that was set up alone by mistake must not outvote the others.
+    // Use the majority's cluster, in case one host was initialized separately by mistake.
     plan.cluster = clusters.max { first, second in
       clusters.count { $0 == first } < clusters.count { $0 == second }
     }
@@ -68,7 +69,7 @@ struct Fleet {
           + "belong to a cluster",
         advice: "fix the errors on \(failed.joined(separator: ", ")), then run the command again")
     }
-    // Those that are in the cluster come first: the others need them to join.
+    // Hosts that are already in the cluster come first, because the others need them to join.
     let joined = hosts.filter { observations[$0.name]?.hasCluster == true }
     if !isDryRun { startStopped(joined, observations) }
     for host in joined + hosts.filter({ observations[$0.name]?.hasCluster == false }) {

@@ -109,7 +109,7 @@ struct FleetReboot {
       .last { $0.hasPrefix("keelson-boot ") }.map(String.init)
   }
 
-  /// A login may print a greeting before the output.
+  /// Reads the cluster status. A marker line separates it from any login banner.
   private func check(on controlPlaneHost: RemoteHost) throws -> RebootCheck {
     let output = try controlPlaneHost.run("echo keelson-status; keelson status -o json || true")
     let lines = output.split(byte: "\n").drop { $0 != "keelson-status" }.dropFirst()

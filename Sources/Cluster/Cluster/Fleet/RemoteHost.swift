@@ -6,16 +6,16 @@ import Linux
 import NodeAgent
 import NodeAgentCore
 
-/// One host of an inventory, reached by the user's own ssh. Commands run there as root.
+/// A host in an inventory, reached with the user's ssh client. Commands run there as root.
 struct RemoteHost {
   let entry: FleetInventory.Entry
   /// The path of ssh, and its flags.
   let ssh: [String]
 
   static let directory = "/var/lib/keelson"
-  /// It comes before the package's in every PATH, systemd's too.
+  /// This path precedes the package's binary in every PATH, including systemd's.
   static let programPath = "/usr/local/bin/keelson"
-  /// It takes precedence over the package's unit, as the binary does.
+  /// This unit takes precedence over the package's unit, as the binary does.
   private static let unitPath = "/usr/local/lib/systemd/system/keelson.service"
   static let unit = Bytes(embeddedFiles["keelson.service"] ?? "")
 
@@ -38,7 +38,7 @@ struct RemoteHost {
     try write(program, to: Self.programPath, mode: "755", validation: #""$new" version"#)
   }
 
-  /// The unit takes over the running cluster.
+  /// Installs and starts the systemd unit, which takes over the running cluster.
   func enableService() throws {
     try run("umask 022; mkdir -p \(Files.directory(of: Self.unitPath))")
     try write(Self.unit, to: Self.unitPath, mode: "644")
@@ -77,7 +77,8 @@ struct RemoteHost {
     return run.output.text
   }
 
-  /// Each fact stands behind a word of ours, so that a login's greeting does no harm.
+  /// Observes the state of the host. Each output line starts with a marker, so that a login banner
+  /// is ignored.
   func inspect(files: [String]) throws -> FleetPlan.HostState {
     func digest(of path: String, as marker: String) -> String {
       "if [ -f \(path) ]; then echo keelson-\(marker) $(sha256sum < \(path)); fi"
@@ -112,8 +113,8 @@ struct RemoteHost {
     return observation
   }
 
-  /// Replaces a file as a whole, or not at all. `validation` is a shell's line that has to pass before,
-  /// with the new file in `$new`.
+  /// Replaces a file atomically. `validation` is a shell command that must succeed first; `$new` is
+  /// the path of the new file.
   func write(_ bytes: Bytes, to path: String, mode: String, validation: String = "true") throws {
     let new = (Files.directory(of: path) + "/.keelson-fleet.new").shellWord
     try run(

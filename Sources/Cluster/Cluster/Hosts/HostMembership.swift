@@ -4,24 +4,24 @@ import CommandKit
 import JSON
 import Linux
 
-/// A host's place in a cluster of several hosts.
+/// This host's identity, addresses and known servers in a multi-host cluster.
 struct HostMembership: Hashable, Sendable {
   var host: Host
-  /// The network in which the host has its address.
+  /// The subnet of the host's address.
   let hostNetwork: IPv4Range
-  /// Nil unless the host is a node of a cluster with both families.
+  /// Nil unless the host is a node of a dual-stack cluster.
   var ipv6: IPv6Interface?
   /// The public address that a NAT gateway translates to the host's address.
   /// The inner nil means that the user has removed it.
   var externalAddress: IPv4Address??
-  /// One control host at a time has this address; nil for a cluster without one.
+  /// The API virtual IP, which one control plane host holds at a time. Nil if the cluster has none.
   var apiAddress: IPv4Address?
-  /// The API servers' certificates have these names and addresses too.
+  /// Additional names and addresses for the API servers' certificates.
   var apiNames: [String] = []
-  /// The hosts that serve, as far as this one knows.
+  /// The store and control plane hosts that this host knows of.
   var servers = HostList()
 
-  /// A host's IPv6 address, and the network in which it lies.
+  /// A host's IPv6 address and its subnet.
   struct IPv6Interface: Hashable, Sendable {
     let address: IPAddress
     let network: IPRange
@@ -29,9 +29,9 @@ struct HostMembership: Hashable, Sendable {
     var json: JSONValue { ["address": .string("\(address)"), "network": .string("\(network)")] }
   }
 
-  /// The name of the process that follows the cluster for this host.
+  /// The process name of the host agent.
   static let hostAgentName = "keeper"
-  /// All hosts have the same ports. They are etcd's and Kubernetes' where those have one.
+  /// All hosts use the same ports, which match the etcd and Kubernetes defaults where those exist.
   static let apiPort: UInt16 = 6443
   static let hostAgentPort: UInt16 = 6444
   static let agentPort: UInt16 = 10_250
@@ -43,10 +43,10 @@ struct HostMembership: Hashable, Sendable {
 
   var addresses: [IPAddress] { [.v4(host.address), ipv6?.address].compactMap(\.self) }
 
-  /// The other hosts have been told that this one serves.
+  /// Whether this host is listed as a server, so that other hosts use it.
   var isAnnounced: Bool { servers.contains(host) }
 
-  /// Fails if the value is not one that `json` gives.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   init?(_ json: JSONValue) {
     guard let host = Host(json["host"]), let servers = HostList(json["servers"]),
       let network = json["hostNetwork"]?.string.flatMap({ IPv4Range($0) })
@@ -70,7 +70,7 @@ struct HostMembership: Hashable, Sendable {
     ]
   }
 
-  /// The part that all hosts have in common.
+  /// The API server settings, which all hosts share.
   var api: JSONValue {
     [
       "address": apiAddress.map { .string("\($0)") } ?? .null,
@@ -83,8 +83,8 @@ struct HostMembership: Hashable, Sendable {
     apiNames = (api?["names"]?.array ?? []).compactMap(\.string)
   }
 
-  /// The keeper writes a file of its own, so that it never writes the plan beside `up`. Without
-  /// that file the plan's older list counts.
+  /// Reads the server list. The host agent writes it to a separate file, so that it never races
+  /// with `up` on the plan. Without that file, the plan's older list applies.
   mutating func readServers(in directory: ClusterDirectory) throws {
     guard Files.exists(directory.serversFile) else { return }
     let stored = try Files.read(directory.serversFile)
@@ -99,7 +99,7 @@ struct HostMembership: Hashable, Sendable {
 }
 
 extension ClusterPlan {
-  /// Gives a plan the processes that a host's roles ask for.
+  /// Sets the membership, and the processes that the host's roles require.
   mutating func setMembership(_ membership: HostMembership) {
     let host = membership.host
     let isControlPlane = host.roles.contains(.controlPlane)
@@ -136,7 +136,7 @@ extension ClusterPlan {
 }
 
 extension ClusterPlan.Member {
-  /// Describes the member of a host in a cluster of several.
+  /// Describes the store member of a host in a multi-host cluster.
   init(of host: Host, hasNodePort: Bool = true) {
     self.init(name: host.name + "-store", clientPort: 2379, peerPort: 2380)
     nodePort = hasNodePort ? 2381 : nil

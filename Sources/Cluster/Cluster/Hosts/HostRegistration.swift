@@ -61,8 +61,8 @@ struct HostRegistration {
     return "registered this host again because the store had no record of it"
   }
 
-  /// Returns true if this host is known to be removed. The store rejects the certificates of such a
-  /// host, so this asks the bootstrap servers.
+  /// Returns whether this host is known to be removed. The store rejects the certificates of a
+  /// removed host, so this queries the bootstrap servers.
   func isRemoved() async throws -> Bool {
     let uid = try plan.requireMembership().host.uid
     if try HostHistory(in: directory).removed.contains(uid) { return true }
@@ -82,8 +82,8 @@ struct HostRegistration {
 }
 
 extension HostStore {
-  /// Writes the record of a host that the store has lost. Throws `HostList.Rejection` if the host was
-  /// removed or conflicts with another.
+  /// Writes the record of a host that the store has lost. Throws `HostList.Rejection` if the host
+  /// was removed or conflicts with another.
   func registerAgain(_ host: Host, historyIn directory: ClusterDirectory) async throws {
     _ = try await update { records in
       try HostHistory(in: directory, adding: records).record(

@@ -9,7 +9,7 @@ import NodeAgentCore
 import Objects
 import StoreClient
 
-/// Reads and changes what the store knows of the cluster's hosts, their CAs and their tokens.
+/// Reads and writes the store's records of the cluster's hosts, CAs and join tokens.
 struct HostStore {
   let client: StoreClient
 
@@ -37,7 +37,7 @@ struct HostStore {
 
   // MARK: - Hosts
 
-  /// Writes the host that `decide` returns, and decides again if the records change meanwhile.
+  /// Writes the host that `decide` returns, and retries if the records change concurrently.
   func update(_ decide: (ClusterRecords) throws -> Host) async throws -> Host {
     while true {
       let records = try await records()
@@ -101,7 +101,7 @@ struct HostStore {
     do throws(StoreError) {
       try await commit(writes)
     } catch {
-      // A store that is over its quota accepts only deletions. The control hosts see these, and
+      // A store that is over its quota accepts only deletions. The control plane hosts see them and
       // write the tombstone later.
       guard error.description.contains(bytes: "database space exceeded") else { throw error }
       try await commit(writes.dropLast())
@@ -146,7 +146,7 @@ struct HostStore {
     return try await hasHeartbeat(name)
   }
 
-  // MARK: - Authorities
+  // MARK: - CAs
 
   func sharedCAs() async throws -> (SharedCAs, revision: Int64) {
     guard let entry = try await client.get(ClusterRecords.authoritiesKey),
@@ -159,8 +159,8 @@ struct HostStore {
     return (sharedCAs, entry.modRevision)
   }
 
-  /// Returns false where the key is no longer of that revision. Revision 0 means that there is
-  /// none.
+  /// Replaces the CAs. Returns false if the key no longer has that revision. Revision 0 means that
+  /// the key must not exist.
   func replace(casAtRevision revision: Int64, with next: SharedCAs) async throws -> Bool {
     let key = ClusterRecords.authoritiesKey
     return try await put(
@@ -181,14 +181,14 @@ struct HostStore {
 
   // MARK: - Tokens
 
-  /// The key expires after `seconds`.
+  /// Stores a grant under a lease that expires after `seconds`.
   func add(_ grant: JoinGrant, id: String, seconds: Int64) async throws {
     let lease = try await client.leaseGrant(ttl: seconds).id
     _ = try await client.put(
       PutRequest(key: Bytes(Self.tokensPrefix + id), value: Bytes(grant.json.text()), lease: lease))
   }
 
-  /// Lists the grants by their tokens' ids.
+  /// Returns the grants by token ID.
   func grants() async throws -> [String: JoinGrant] {
     let prefix = Bytes(Self.tokensPrefix)
     return try await client.range(RangeRequest(prefix: prefix)).kvs.reduce(into: [:]) {
@@ -196,7 +196,7 @@ struct HostStore {
     }
   }
 
-  /// Returns false where there is no such token.
+  /// Deletes a grant. Returns false if the token does not exist.
   func removeGrant(id: String) async throws -> Bool {
     try await client.deleteRange(DeleteRangeRequest(key: Bytes(Self.tokensPrefix + id))).deleted > 0
   }

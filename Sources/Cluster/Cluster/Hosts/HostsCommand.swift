@@ -85,7 +85,8 @@ extension Command {
       var report = FleetHostReport(host: try plan.requireMembership().host, cluster: plan.token)
       report.host.isServing = plan.membership?.isAnnounced == true
       let replacement = ProcessReplacement(plan: plan, directory: directory, loop: loop)
-      // What the keeper is starting anew is no drift.
+      // Take the lock, so that a process that the host agent is restarting is not reported as
+      // stopped.
       let lock = try await replacement.acquireLock()
       let (processes, table) = (
         try ClusterProcesses(directory: directory),

@@ -103,7 +103,7 @@ private struct HostReset {
     let store = try store()
     return try await store.closing {
       let records = try await store.records()
-      // After a restore, the control hosts reserve this host's name until it leaves.
+      // After a restore, the control plane hosts reserve this host's name until it leaves.
       guard let step = try registration.observe(records).registration else {
         return records.hostList
       }
@@ -116,7 +116,7 @@ private struct HostReset {
     }
   }
 
-  /// This host's own member ends when it is removed.
+  /// Prefers the other members, because this host's member exits when it is removed.
   private func store() throws -> HostStore {
     let endpoints = plan.roles.isServer && !plan.otherEndpoints.isEmpty ? plan.otherEndpoints : nil
     return HostStore(

@@ -4,10 +4,11 @@ import Linux
 import NodeAgent
 import NodeAgentCore
 
-/// The cluster that the sidecars beside a `keelson store up` form.
+/// The cluster that is formed by the sidecars of a `keelson store up`.
 ///
-/// The first sidecar records it as a separate `ClusterPlan`. So all sidecars get the addresses and
-/// certificates that `keelson up` would give them, and `keelson store down` finds what they made.
+/// The first sidecar records it as a separate `ClusterPlan`. All sidecars therefore get the
+/// addresses and certificates that `keelson up` would give them, and `keelson store down` can find
+/// the resources that they created.
 struct SidecarPlan {
   /// The plan of `cluster.json`, which has only the members.
   let store: ClusterPlan
@@ -89,7 +90,7 @@ struct SidecarPlan {
     plan.components = ClusterComponent.Role.allCases.map {
       ClusterComponent(role: $0, number: 1, metricsPort: ClusterComponent.defaultPort($0, 1))
     }
-    // An assumption for the controller manager, until a sidecar tries to create the network.
+    // The controller manager assumes this value until a sidecar tries to create the network.
     plan.network.isOn = Machine.userID == 0 && plan.nodeSettings.runtime == .containers
     return plan
   }

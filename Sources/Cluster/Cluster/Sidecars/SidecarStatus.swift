@@ -19,10 +19,11 @@ struct SidecarStatus {
   /// A sidecar that was started on this host.
   typealias Entry = (sidecar: HealthSnapshot.Sidecar, process: ProcessStatus?)
 
-  /// An agent that is older than this has had the time to send its first heartbeat.
+  /// The age after which an agent must have sent its first heartbeat.
   private static let heartbeatSecondsMax: Int64 = 15
 
-  /// Returns the sidecars that were started on this host, except the elected ones that work.
+  /// Returns the sidecars that were started on this host, except those that take part in a leader
+  /// election.
   func local(_ stored: StoredHostState, loop: EventLoop) async throws -> [Entry] {
     guard store.isStoreOnly else { return [] }
     let processes = try ClusterProcesses(directory: directory)
@@ -120,7 +121,7 @@ struct SidecarStatus {
     return key.prefix(parts[..<depth].reduce(0) { $0 + $1.count + 1 })
   }
 
-  /// Whoever can write an election key chooses its text.
+  /// Quotes unprintable text, because any writer of an election key controls its contents.
   private static func printable(_ text: String) -> String {
     text.unicodeScalars.allSatisfy(GoText.isPrintable) ? text : GoText.quoted(text)
   }

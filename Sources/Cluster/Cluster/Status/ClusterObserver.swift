@@ -38,7 +38,7 @@ struct ClusterObserver: Sendable {
   private func observeOnce(localOnly: Bool) async throws -> (
     status: ClusterStatus, health: ClusterHealth
   ) {
-    // The local copy of the host list needs no quorum.
+    // Reading the local copy of the host list needs no quorum.
     let known = localOnly ? [] : try plan.otherHosts(in: directory)
     async let first = query(known)
     async let reading = localOnly ? StoredClusterState() : readStore()

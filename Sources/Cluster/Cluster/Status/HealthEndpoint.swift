@@ -20,8 +20,8 @@ struct HealthEndpoint: Sendable {
   /// host may be overloaded. The connection to a host that is down fails much earlier.
   private static var timeout: Duration { .seconds(8) + ClusterStatus.timeout }
 
-  /// Returns the serving certificate of a host. Other hosts than control plane hosts use one that
-  /// they already have, because joining hosts send their token to the holder of `bootstrapServerFile`.
+  /// Returns the serving certificate of a host. Hosts outside the control plane reuse another
+  /// certificate, because joining hosts send their token to any holder of `bootstrapServerFile`.
   static func certificate(of host: Host) -> (name: String, domain: TrustDomain) {
     if host.roles.contains(.controlPlane) {
       return (LeafCertificateSpec.bootstrapServerFile, .storeNodes)
@@ -62,8 +62,9 @@ struct HealthEndpoint: Sendable {
     }
   }
 
-  /// A known host needs no valid dates, because either clock may be wrong. An unknown host may have
-  /// joined while this one was cut off from the store.
+  /// Returns whether the client is a current host. Certificate dates are ignored for a known host,
+  /// because either clock may be wrong. An unknown host may have joined while this host could not
+  /// reach the store.
   private func isMember(_ peer: CertificateIdentity?, _ plan: ClusterPlan) throws -> Bool {
     guard let peer, let uid = peer.organizations.compactMap({ $0.removingPrefix("host:") }).first,
       try !HostHistory(in: directory).removed.contains(String(uid))

@@ -145,7 +145,7 @@ extension HostHealth {
     return all + status.addOns.map { component($0.name, .addOn, $0.process) }
   }
 
-  /// Takes no lock, because a hung process may hold it.
+  /// Reads the certificates without a lock, because a hung process may hold it.
   private static func certificates(_ plan: ClusterPlan, _ directory: ClusterDirectory)
     -> [Certificate]
   {

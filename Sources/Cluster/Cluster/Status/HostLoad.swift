@@ -1,9 +1,9 @@
 import Base
 import Linux
 
-/// The CPU load of this host, by which the health checks extend their timeouts.
+/// The CPU load of this host, which the health checks use to extend their timeouts.
 enum HostLoad {
-  /// 1 up to two runnable threads for each CPU, and at most 4.
+  /// The timeout multiplier: 1 for up to two runnable threads per CPU, and at most 4.
   static var slowdown: Int {
     // The format is "0.52 0.58 0.59 2/467 1234". The average alone would lag behind.
     let fields = ((try? Files.read("/proc/loadavg").text) ?? "").split(byte: " ")

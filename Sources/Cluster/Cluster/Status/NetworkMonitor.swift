@@ -36,7 +36,8 @@ final class NetworkMonitor {
     (self.directory, self.loop, self.logger) = (directory, loop, logger)
   }
 
-  /// A host that joins soon after `init` needs this host's test pods at once.
+  /// Starts the monitor. A host that joins soon after `init` needs this host's test pods
+  /// immediately.
   func start() {
     guard Machine.userID == 0 else { return }
     if (try? ClusterPlan.read(directory))?.membership != nil {

@@ -6,7 +6,7 @@ import Linux
 
 /// Reads `--apiserver-flag` of `up` and `init`.
 enum APIServerOptions {
-  /// The other flags say where a server listens and which keys it has, and `up` decides those.
+  /// The flags that users may set. `up` manages the others, such as listen addresses and keys.
   private static let allowed = [
     "audit-", "oidc-", "max-", "enable-", "request-timeout", "api-audiences",
     "service-account-issuer", "log-level", "tls-min-version", "tls-cipher-suites",
@@ -16,8 +16,8 @@ enum APIServerOptions {
     "audit-policy-file", "audit-log-path", "oidc-ca-file", "oidc-jwks-file",
   ]
 
-  /// Returns the flags as an API server takes them, or nil if none is given. They are checked now,
-  /// since a server that refuses them would only be started again and again.
+  /// Returns the flags in the API server's format, or nil if none is given. They are validated now,
+  /// because a server that rejects them would crash-loop.
   static func flags(_ values: FlagValues) throws -> [String]? {
     guard values.isGiven("apiserver-flag") else { return nil }
     return try validated(try values.repeated("apiserver-flag").filter { !$0.isEmpty }.map(flag))
@@ -41,7 +41,8 @@ enum APIServerOptions {
     return flags
   }
 
-  /// Servers run in another folder than `up` does, so a relative path is made absolute.
+  /// Normalizes a flag. A relative path is made absolute, because servers have a different working
+  /// directory than `up`.
   private static func flag(_ text: String) throws -> String {
     let parts = text.drop { $0 == "-" }.split(
       byte: "=", maxSplits: 1, omittingEmptySubsequences: false)

@@ -2,18 +2,18 @@ import JSON
 
 /// An API server of a cluster on this host.
 struct ClusterAPIServer: Hashable, Sendable {
-  /// 1, 2, ...
+  /// The server's number, starting at 1.
   var number: Int
-  /// Where it serves HTTPS on 127.0.0.1.
+  /// The HTTPS port on 127.0.0.1.
   var port: UInt16
 
   static let countMax = 5
 
-  /// The process, and the CN of its certificate for the store.
+  /// The process name, which is also the CN of its store client certificate.
   var name: String { "apiserver-\(number)" }
   var url: String { "https://127.0.0.1:\(port)" }
 
-  /// The port that API server `number` has unless it is taken.
+  /// Returns the preferred port of API server `number`.
   static func defaultPort(_ number: Int) -> UInt16 { UInt16(6443 + number - 1) }
 
   init(number: Int, port: UInt16) {
@@ -21,7 +21,7 @@ struct ClusterAPIServer: Hashable, Sendable {
     self.port = port
   }
 
-  /// Nil where it is none.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   init?(_ json: JSONValue) {
     guard let number = json["number"]?.int64, (1...Int64(Self.countMax)).contains(number),
       let port = json["port"]?.int64.flatMap({ UInt16(exactly: $0) })

@@ -15,12 +15,13 @@ struct ClusterCommands {
 
   private typealias Site = ClusterNetwork.Site
 
-  /// The program that starts a process in a node's namespace. Since that is a part of the command
-  /// line, the supervisor of any version does it right, and so does a user who copies the line.
+  /// The program that starts a process in a node's network namespace. It is part of the command
+  /// line, so that supervisors of any version, and users who copy the line, use the right
+  /// namespace.
   static let nsenter = Process.find(
     "nsenter", path: "/usr/bin:/bin:" + (Machine.environmentValue("PATH") ?? "/usr/sbin"))
 
-  /// `program` is the path that they run; nil stands for this program.
+  /// `program` is the executable that the processes run. Nil means this executable.
   init(_ plan: ClusterPlan, directory: ClusterDirectory, program: String? = nil) throws(Errno) {
     self.plan = plan
     self.directory = directory
@@ -28,7 +29,7 @@ struct ClusterCommands {
     executable = if let program { program } else { try Machine.executablePath() }
   }
 
-  /// Everything that runs, in the order in which it starts.
+  /// All processes, in start order.
   var table: ProcessTable {
     var rows = plan.members.map { row($0.name, ["store", "serve"] + storeFlags($0)) }
     let controlPlane =
@@ -48,7 +49,7 @@ struct ClusterCommands {
     }
     for (index, node) in plan.nodes.enumerated() {
       let site = network?.site(of: node)
-      // The user's flags come last, and so win.
+      // The user's flags come last, so that they take precedence.
       let commonFlags =
         ["--runtime", plan.nodeSettings.runtime.rawValue] + rangeFlags
         + ["--pod-cidr", plan.podRanges(ofNode: index).commaList] + plan.nodeSettings.agentFlags
@@ -70,7 +71,7 @@ struct ClusterCommands {
 
   // MARK: - Addresses
 
-  /// These flags say where servers are, and so change when a control host comes or goes.
+  /// The flags that list server addresses, which change when a control plane host joins or leaves.
   static let serverListFlags = [
     "--endpoints", "--api-servers", "--master", "--history-peers", "--target", "--allow",
   ]
@@ -80,7 +81,7 @@ struct ClusterCommands {
     [.loopback] + [plan.routableAddress(in: directory)].compactMap(\.self)
   }
 
-  /// The host's address for pods and further nodes.
+  /// The address at which pods and additional nodes reach this host.
   private var routableHost: IPv4Address { plan.routableAddress(in: directory) ?? .loopback }
 
   private func host(seenFrom site: Site?) -> IPv4Address {
@@ -91,8 +92,8 @@ struct ClusterCommands {
     plan.apiEndpoints(from: host).map(\.description).joined(separator: ",")
   }
 
-  /// Pods reach the API by the address that moves, if there is one, and so never meet a lost host.
-  /// Every controller manager has to name the same servers in the same order.
+  /// The API endpoints for pods. The virtual IP is preferred, so that pods never connect to a
+  /// failed host. Every controller manager must list the same servers in the same order.
   private var apiServersForPods: String {
     if let address = plan.membership?.apiAddress { return "\(address):\(HostMembership.apiPort)" }
     guard plan.membership != nil else { return apiServers(at: routableHost) }
@@ -103,7 +104,7 @@ struct ClusterCommands {
     ["--cluster-cidr", plan.clusterRanges.commaList] + serviceRangeFlags
   }
 
-  /// With IPv4 alone every process has the right range by default.
+  /// An IPv4-only cluster needs no flag, because the default range is correct.
   private var serviceRangeFlags: [String] {
     plan.network.ipv6 == nil ? [] : ["--service-cidr", plan.serviceRanges.commaList]
   }
@@ -112,16 +113,17 @@ struct ClusterCommands {
     plan.caBundlePath(domain, in: directory)
   }
 
-  /// Tells a part of the control plane how to reach the store.
+  /// Returns the store client flags of a control plane component.
   private func clientFlags(_ name: String) -> [String] {
-    // A static pod hands no socket over, so its manifest must not change with the other hosts.
+    // A static pod cannot hand over its sockets, so its manifest must not change when other hosts
+    // do.
     let usesLocalMembersOnly = plan.hasStaticPods && !plan.members.isEmpty
     let endpoints = usesLocalMembersOnly ? plan.members.map(\.clientURL) : plan.endpoints
     return storeAccess(at: endpoints, as: "clients/\(name)", through: .storeClients)
       + (usesLocalMembersOnly ? [] : keepaliveFlags(time: "400ms", timeout: "1200ms"))
   }
 
-  /// Tells a node's agent, proxy or name server how to reach the store.
+  /// Returns the store client flags of a node's agent, proxy or DNS server.
   private func clientFlags(ofNode node: String, at site: Site?) -> [String] {
     let leaf = LeafCertificateSpec.storeClient(ofNode: node, in: plan)
     let endpoints = plan.nodeEndpoints(from: host(seenFrom: site))
@@ -129,8 +131,9 @@ struct ClusterCommands {
       + keepaliveFlags(time: "3s", timeout: "2s")
   }
 
-  /// A host may vanish without ending its connections. The control plane has to notice that while
-  /// the members elect a leader. Nodes take longer, since they are many.
+  /// Keepalives detect a host that fails without closing its connections. The control plane must
+  /// detect that during the leader election. Nodes use longer intervals, because there are many of
+  /// them.
   private func keepaliveFlags(time: String, timeout: String) -> [String] {
     plan.otherEndpoints.isEmpty ? [] : ["--keepalive-time", time, "--keepalive-timeout", timeout]
   }
@@ -157,7 +160,7 @@ struct ClusterCommands {
     ] + peerFlags(member) + [
       // kube-apiserver's --etcd-compaction-interval.
       "--auto-compaction-mode", "periodic", "--auto-compaction-retention", "5m",
-      // An idle informer that is told where it stands goes on behind a compaction.
+      // Progress notifications let an idle informer resume after a compaction.
       "--watch-progress-notify-interval", "1m",
       "--cert-file", directory.certificate("\(certificate)-server"),
       "--key-file", directory.key("\(certificate)-server"),
@@ -171,14 +174,14 @@ struct ClusterCommands {
       + (plan.hasSingleCA ? ["--peer-cert-allowed-cn", LeafCertificateSpec.peerName] : [])
   }
 
-  /// A lost host has to be replaced within 3 s, also where the first vote is split. An election
-  /// begins after up to twice this timeout.
+  /// A failed leader must be replaced within 3 s, even if the first vote is split. An election
+  /// starts after up to twice this timeout.
   private static let fastElectionFlags = [
     "--heartbeat-interval", "60", "--election-timeout", "600",
   ]
 
-  /// These count only for a member without data. Once other hosts have members, it must never found
-  /// a cluster of its own.
+  /// These flags matter only for a member without data. Once other hosts have members, it must
+  /// never bootstrap a new cluster.
   private func peerFlags(_ member: ClusterPlan.Member) -> [String] {
     let hostAddress = plan.membership?.host.address ?? .loopback
     let others = plan.otherServers(with: .store).map { (ClusterPlan.Member(of: $0), $0.address) }
@@ -205,7 +208,7 @@ struct ClusterCommands {
   }
 
   private func serverFlags(_ server: ClusterAPIServer) -> [String] {
-    // The API's address may come to this host at any time.
+    // The API virtual IP may move to this host at any time.
     let addresses = plan.membership == nil ? listenAddresses.map(\.description) : ["0.0.0.0"]
     return clientFlags(server.name) + [
       "--bind-address", addresses.joined(separator: ","),
@@ -233,8 +236,8 @@ struct ClusterCommands {
   }
 
   private func componentFlags(_ component: ClusterComponent) -> [String] {
-    // A standby on the leader's host does not outlive the host, and the supervisor restarts a
-    // leader that exits. A second copy of all objects would add little.
+    // A standby on the leader's host fails with that host, and the supervisor restarts a leader
+    // that exits. A second cache of all objects would add little.
     let flags =
       clientFlags(component.name) + [
         "--metrics-address", "127.0.0.1:\(component.metricsPort)",
@@ -270,7 +273,8 @@ struct ClusterCommands {
     ]
   }
 
-  /// The only CA signs no requests: whoever approves one could make an administrator of the store.
+  /// With a single CA, CSR signing is disabled, because anyone who can approve a CSR could create a
+  /// store administrator.
   private var signingFlags: [String] {
     guard !plan.hasSingleCA else { return [] }
     return [
@@ -311,7 +315,7 @@ struct ClusterCommands {
     if plan.network.overlay == .hostRoutes {
       flags += ["--non-masquerade-cidr", network.nodeRanges.commaList]
     }
-    // This flag adds up, so the user's would not replace ours.
+    // This flag is repeatable, so the user's value would not replace the default.
     if userAgentFlags("cluster-dns").isEmpty {
       flags += ["--cluster-dns", "\(network.nameServer)"]
     }

@@ -1,11 +1,11 @@
 import JSON
 
-/// A control plane process of a cluster: one of two copies, of which one acts.
+/// A control plane process. Each role has two replicas, of which one is the leader.
 struct ClusterComponent: Hashable, Sendable {
   var role: Role
-  /// 1 or 2.
+  /// The replica number, 1 or 2.
   var number: Int
-  /// Where its metrics are served on 127.0.0.1.
+  /// The metrics port on 127.0.0.1.
   var metricsPort: UInt16
 
   /// The subcommand that it runs, and the O of its certificate.
@@ -13,7 +13,7 @@ struct ClusterComponent: Hashable, Sendable {
     case controllerManager = "controller-manager"
     case scheduler
 
-    /// As Kubernetes has it; the second copy takes the next but one.
+    /// The Kubernetes default port of the role.
     fileprivate var metricsPort: UInt16 {
       switch self {
       case .controllerManager: 10_257
@@ -22,13 +22,13 @@ struct ClusterComponent: Hashable, Sendable {
     }
   }
 
-  /// Copies of each role: one acts, the other stands by.
+  /// The number of replicas of each role: one leader and one standby.
   static let replicaCount = 2
 
-  /// `scheduler-1`: the process, and the CN of its certificate.
+  /// The process name, such as `scheduler-1`, which is also the CN of its certificate.
   var name: String { "\(role.rawValue)-\(number)" }
 
-  /// The metrics port that copy `number` has unless it is taken.
+  /// Returns the preferred metrics port of replica `number`.
   static func defaultPort(_ role: Role, _ number: Int) -> UInt16 {
     role.metricsPort + UInt16(10 * (number - 1))
   }
@@ -39,7 +39,7 @@ struct ClusterComponent: Hashable, Sendable {
     self.metricsPort = metricsPort
   }
 
-  /// Nil where it is none.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   init?(_ json: JSONValue) {
     guard let role = json["role"]?.string.flatMap(Role.init(rawValue:)),
       let number = json["number"]?.int64, (1...Int64(Self.replicaCount)).contains(number),

@@ -2,9 +2,10 @@ import Base
 import CommandKit
 import Linux
 
-/// The rule that a service manager creates a cluster only on a host that has had none.
+/// Ensures that a service manager creates a cluster only on a host that never had one.
 extension ClusterDirectory {
-  /// It is next to the directory, so that it outlasts a reset and the loss of the directory's disk.
+  /// The marker is next to the directory, so that it survives a reset and the loss of the
+  /// directory's disk.
   private var usedMarker: String { path + ".used" }
 
   func setUsed(_ isUsed: Bool) {

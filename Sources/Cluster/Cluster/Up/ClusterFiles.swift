@@ -3,18 +3,18 @@ import CommandKit
 import JSON
 import Linux
 
-/// Writes the files that follow from a host's plan: what is to run, and where clients find the
-/// store.
+/// Writes the files that are derived from a host's plan: the process table and the store client
+/// configuration.
 struct ClusterFiles {
   let directory: ClusterDirectory
 
-  /// Goes by the plan that the folder has at this moment, since the keeper may have learnt of a
-  /// server. `program` is what the processes run; nil stands for this one.
+  /// Writes the files from the current plan on disk, because the host agent may have changed the
+  /// server list. `program` is the executable that the processes run; nil means this executable.
   @discardableResult
   func write(program: String? = nil) throws -> ProcessTable {
     try directory.withFilesLocked {
       let plan = try ClusterPlan.existing(in: directory)
-      // What the store is seeded with; a store that is there keeps its own until it runs.
+      // The initial roles of a new store. An existing store's roles are updated once it runs.
       if !Files.exists(directory.rolesFile) {
         try Files.update(directory.rolesFile, to: ClusterRoles.document)
       }
@@ -25,7 +25,8 @@ struct ClusterFiles {
     }
   }
 
-  /// The supervisor takes each writing of the table as a sign to look at the certificates.
+  /// Writes the table and the static pod manifests. Each write also makes the supervisor check the
+  /// certificates.
   func write(_ table: ProcessTable, of plan: ClusterPlan) throws {
     try Files.replace(directory.processesFile, with: table.encoded)
     for row in table.rows where row.isPod {
@@ -43,13 +44,13 @@ struct ClusterFiles {
     }
   }
 
-  /// The pod is a process of the host, so it needs no image.
+  /// Returns the static pod of a row. It runs as a host process, so it needs no image.
   private func manifest(of row: ProcessTable.Row) -> JSONValue {
     let command =
       [row.arguments[0], Command.recordPID.name, directory.pidFile(of: row.name)] + row.arguments
     let container: JSONValue = [
       "name": .string(row.arguments[1]), "image": "none",
-      // Kubernetes would take a dollar for the start of a variable.
+      // Kubernetes would interpret `$` as the start of a variable reference.
       "command": .array(command.map { .string($0.replacing(bytes: "$", with: "$$")) }),
     ]
     return [

@@ -3,7 +3,7 @@ import CommandKit
 import Daemons
 import NodeAgentCore
 
-/// The flags of `up` that shape the cluster. Nil leaves a thing as it is, or at its default.
+/// The flags of `up` that configure the cluster. Nil keeps the current or default value.
 struct ClusterOptions {
   /// Whether only the store's members are started.
   private(set) var isStoreOnly = false
@@ -24,7 +24,7 @@ struct ClusterOptions {
   let apiNames: [String]?
   /// The inner nil removes the address.
   let externalAddress: IPv4Address??
-  /// The first flag that was given of those that one host of several cannot change.
+  /// The first given flag that a single host of a multi-host cluster cannot change.
   let clusterWideFlag: String?
 
   private static let clusterWideFlags = [
@@ -32,7 +32,7 @@ struct ClusterOptions {
     "policy", "certificate-validity", "ca-validity", "demo", "dual-stack",
   ]
 
-  /// Flags of the agent that `up`, `down`, `status` and `image` count on.
+  /// The agent flags that `up`, `down`, `status` and `image` depend on.
   private static let reservedAgentFlags = [
     "node", "dir", "hollow", "runtime", "image-dir", "pod-cidr", "cluster-cidr", "service-cidr",
     "overlay", "policy", "pod-manifest-path",
@@ -51,7 +51,7 @@ struct ClusterOptions {
     declareSettings(in: &flags)
   }
 
-  /// Declares those that `init` has too.
+  /// Declares the flags that `up` shares with `init`.
   static func declareSettings(in flags: inout FlagSet) {
     flags.declareExternalAddress()
     flags.declare(
@@ -168,14 +168,14 @@ struct ClusterOptions {
     return values.integer("quota-backend-bytes")
   }
 
-  /// Leaves everything as it is.
+  /// Returns options that change nothing.
   static func none() throws -> ClusterOptions {
     var flags = FlagSet(command: "")
     declare(in: &flags)
     return try ClusterOptions(try flags.parse([]))
   }
 
-  /// Applies all but those that count processes, and those of the network.
+  /// Applies all options except the process counts and the network options.
   func apply(to plan: inout ClusterPlan) throws(BadFlag) {
     if let runtime { plan.nodeSettings.runtime = runtime }
     try ranges.apply(to: &plan)

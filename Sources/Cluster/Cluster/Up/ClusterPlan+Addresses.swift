@@ -2,10 +2,11 @@ public import Base
 import ClusterCore
 import CommandKit
 
-/// Says where the processes of this host find the cluster's servers. Those of this host come first.
+/// The addresses at which this host's processes reach the cluster's servers. Local servers come
+/// first.
 extension ClusterPlan {
-  /// Returns the address at which this host's servers listen beside loopback: the host's own in a
-  /// cluster of several, or that of the bridge.
+  /// Returns the non-loopback address of this host's servers: the host's address in a multi-host
+  /// cluster, or else the bridge's.
   func routableAddress(in directory: ClusterDirectory) -> IPv4Address? {
     membership?.host.address ?? activeNetwork(in: directory)?.hostAddress
   }
@@ -13,7 +14,7 @@ extension ClusterPlan {
   /// The members' URLs for clients.
   var endpoints: [String] { members.map(\.clientURL) + otherEndpoints }
 
-  /// Those of them that are on other hosts.
+  /// The client URLs of the members on other hosts.
   var otherEndpoints: [String] {
     otherServers(with: .store).map { Member(of: $0).clientURL(at: $0.address) }
   }
@@ -34,7 +35,7 @@ extension ClusterPlan {
       }
   }
 
-  /// Lists the other hosts that serve in a role.
+  /// Returns the other hosts that serve in a role.
   func otherServers(with role: HostRoles) -> [Host] {
     membership.map { $0.servers.hosts(with: role, excluding: $0.host.name) } ?? []
   }

@@ -6,8 +6,8 @@ import Linux
 import Objects
 import Registry
 
-/// What of a cluster runs on this host. The first `up`, `init` or `join` decides it, and
-/// `cluster.json` keeps it.
+/// The cluster processes and settings of this host. The first `up`, `init` or `join` creates the
+/// plan, and `cluster.json` stores it.
 public struct ClusterPlan: Hashable, Sendable {
   var token: String
   var members: [Member]
@@ -17,20 +17,21 @@ public struct ClusterPlan: Hashable, Sendable {
   var nodeSettings = NodeSettings()
   var network = NetworkPlan()
   var certificateValidity = CertificateValidity()
-  /// The user's own flags of the controller managers: values by name.
+  /// The user's controller manager flags, by name.
   var controllerFlags: [String: String] = [:]
-  /// The user gives every API server these flags, each as `--NAME=VALUE`.
+  /// The user's API server flags, each as `--NAME=VALUE`.
   var apiServerFlags: [String] = []
   /// The members' `--quota-backend-bytes`; 0 leaves it at their default.
   var storeQuotaBytes: Int64 = 0
-  /// The folder held other files before the first `up`, so a purge takes only the cluster's.
+  /// Whether the directory contained other files before the first `up`, in which case a purge
+  /// deletes only the cluster's files.
   var sharesDirectory = false
-  /// One CA serves all trust domains: `--pki=simple`.
+  /// Whether one CA serves all trust domains (`--pki=simple`).
   var hasSingleCA = false
-  /// The first node's agent runs the API servers, controller managers and schedulers as static
-  /// pods.
+  /// Whether the first node's agent runs the API servers, controller managers and schedulers as
+  /// static pods.
   var hasStaticPods = false
-  /// Nil where the whole cluster is on this host.
+  /// Nil for a single-host cluster.
   var membership: HostMembership?
   /// The processes that `keelson store up` leaves stopped. Nil unless only the store runs.
   var inactive: InactiveProcesses?
@@ -55,7 +56,7 @@ public struct ClusterPlan: Hashable, Sendable {
 
     func clientURL(at host: IPv4Address) -> String { Self.url(host, clientPort) }
 
-    /// Nodes ask at the clients' port where the member has none for them.
+    /// Returns the URL for nodes. It uses the client port if the member has no port for nodes.
     func nodeURL(at host: IPv4Address) -> String { Self.url(host, nodePort ?? clientPort) }
 
     /// The port in `nodeURL(at:)`.
@@ -72,8 +73,8 @@ public struct ClusterPlan: Hashable, Sendable {
       "https://\(host):\(port(number, at: host))"
     }
 
-    /// On any address but loopback a Service's node port could take the member's traffic, so there
-    /// the member listens below their range.
+    /// Returns the port to use at an address. On non-loopback addresses, a Service's node port
+    /// could intercept the member's traffic, so the member listens below the node port range.
     private static func port(_ number: UInt16, at host: IPv4Address) -> UInt16 {
       !host.isLoopback && ServiceRanges().nodePorts.contains(Int64(number)) ? number - 3000 : number
     }
@@ -84,7 +85,7 @@ public struct ClusterPlan: Hashable, Sendable {
       self.peerPort = peerPort
     }
 
-    /// Fails if the value is not one that `json` gives.
+    /// Decodes the format of `json`. Fails if the value is malformed.
     init?(_ json: JSONValue) {
       func port(_ name: String) -> UInt16? { json[name]?.int64.flatMap { UInt16(exactly: $0) } }
       guard let name = json["name"]?.string, let client = port("clientPort"),
@@ -120,7 +121,7 @@ public struct ClusterPlan: Hashable, Sendable {
   static let membersMax = 5
   static let nodesMax = 100
 
-  /// The ports that member `index` has unless they are taken: 12379/12380, 22379/22380, ...
+  /// Returns the preferred ports of member `index`: 12379/12380, 22379/22380, ...
   static func defaultPorts(_ index: Int) -> (client: UInt16, peer: UInt16) {
     let base = UInt16(12_379 + 10_000 * index)
     return (base, base + 1)
@@ -129,7 +130,7 @@ public struct ClusterPlan: Hashable, Sendable {
   static func memberName(_ index: Int) -> String { "s\(index + 1)" }
   static func nodeName(_ index: Int) -> String { "n\(index + 1)" }
 
-  /// Every port that a process of the cluster has for itself.
+  /// The ports on which the cluster's processes listen.
   var ports: Set<UInt16> { Set(listeners.map(\.port)) }
 
   /// The same ports, each with the name of its process.
@@ -178,7 +179,8 @@ public struct ClusterPlan: Hashable, Sendable {
 
   // MARK: - Files
 
-  /// Programs that know only the first format would misread a plan that needs the second.
+  /// The file formats. The second is written only when needed, because older releases would misread
+  /// such a plan.
   private static let formats = ["keelson.cluster/1", "keelson.cluster/2"]
 
   var encoded: Bytes {
@@ -198,7 +200,7 @@ public struct ClusterPlan: Hashable, Sendable {
     return Bytes(JSONValue.object(object).text(.indented) + "\n")
   }
 
-  /// A host that joins is given these by the cluster.
+  /// The cluster-wide settings, which a joining host receives.
   var settings: JSONValue {
     [
       "token": .string(token), "nodeSettings": nodeSettings.json, "network": network.json,
@@ -240,7 +242,7 @@ public struct ClusterPlan: Hashable, Sendable {
     if value["storeOnly"] == true, membership == nil { reduceToStore() }
   }
 
-  /// Makes a plan without any process from what `settings` gives.
+  /// Creates a plan without processes from the format of `settings`.
   init(settings value: JSONValue) throws(Failure) {
     guard let token = value["token"]?.string else { throw .invalid(field: "token") }
     self.init(token: token, members: [], nodes: [])
@@ -275,7 +277,7 @@ public struct ClusterPlan: Hashable, Sendable {
     return decoded
   }
 
-  /// Returns what an earlier `up`, `init` or `join` decided; nil where there was none.
+  /// Reads the plan that an earlier `up`, `init` or `join` saved. Returns nil if there is none.
   public static func read(_ directory: ClusterDirectory) throws -> ClusterPlan? {
     let bytes: Bytes
     do throws(Errno) {

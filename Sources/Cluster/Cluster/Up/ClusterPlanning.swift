@@ -13,7 +13,7 @@ struct ClusterPlanning {
 
   private static let defaultMemberCount = 3
 
-  /// Returns the plan, which `cluster.json` holds by then, and whose network stands.
+  /// Computes the plan, saves it in `cluster.json`, sets up its network, and returns it.
   func plan(from earlier: ClusterPlan?) throws -> ClusterPlan {
     if let earlier {
       try validateOptions(against: earlier)
@@ -76,10 +76,10 @@ struct ClusterPlanning {
       && plan.activeNetwork(in: directory)?.exists() != true
   }
 
-  /// Turns the plan of a store into that of a whole cluster, with the same members and data.
+  /// Expands a store-only plan to a full cluster, with the same members and data.
   private func activateAll(in plan: inout ClusterPlan) throws {
     guard plan.isStoreOnly else { return }
-    // The cluster's own processes take the place of these sidecars.
+    // The cluster's own processes replace these sidecars.
     try SidecarPlan(store: plan, directory: directory).remove(becomesCluster: true, steps: steps)
     let isFirstUp = plan.isStandaloneStore
     plan.activateAll()
@@ -123,7 +123,7 @@ struct ClusterPlanning {
     }
   }
 
-  /// The members' data and kubeconfigs record the ports, so a cluster cannot move to others.
+  /// The ports cannot change, because the members' data and the kubeconfigs record them.
   private func checkPorts(of plan: ClusterPlan) throws {
     let processes = try ClusterProcesses(directory: directory)
     guard try !processes.isSupervised() else { return }
@@ -178,8 +178,8 @@ struct ClusterPlanning {
       + (plan.isStoreOnly ? "" : "; nodes \(nodes)")
   }
 
-  /// Gives each member its port for nodes. Members of an earlier release that still run have no
-  /// such port, so their cluster goes on without until it has been stopped.
+  /// Assigns each member its port for nodes. Running members of an earlier release have no such
+  /// port, so the ports are added only after the cluster has been stopped.
   private func addNodePorts(to plan: inout ClusterPlan) throws {
     let processes = try ClusterProcesses(directory: directory)
     guard !plan.hasNodePorts, !plan.hasSingleCA, try !processes.isSupervised(),
@@ -193,7 +193,7 @@ struct ClusterPlanning {
     }
   }
 
-  /// Two of each; those of an earlier `up` stay.
+  /// Adds the missing replicas of each component, and keeps the existing ones.
   private func addComponents(to plan: inout ClusterPlan) throws {
     for role in ClusterComponent.Role.allCases {
       for number in 1...ClusterComponent.replicaCount
@@ -205,7 +205,7 @@ struct ClusterPlanning {
     }
   }
 
-  /// Their number is the one asked for, one at least; those of an earlier `up` stay.
+  /// Adds API servers up to the requested number, at least one, and keeps the existing ones.
   private func addAPIServers(to plan: inout ClusterPlan) throws {
     for number in 1...max(1, options.apiServers ?? 1)
     where !plan.apiServers.contains(where: { $0.number == number }) {
@@ -216,7 +216,7 @@ struct ClusterPlanning {
     }
   }
 
-  /// Finds two ports in a row that are free now, below node ports and outgoing connections.
+  /// Finds two consecutive free ports below the node port range and the ephemeral port range.
   private func findFreePortPair(beside plan: ClusterPlan) throws -> (UInt16, UInt16) {
     let used = plan.ports
     for _ in 0..<1000 {
@@ -234,7 +234,7 @@ struct ClusterPlanning {
 }
 
 extension Socket {
-  /// Tells whether a server could listen there now.
+  /// Returns whether a server could listen on the port now.
   static func isFree(_ port: UInt16, at host: SocketHost) -> Bool {
     (try? listen(on: SocketAddress(host, port: port)).rawValue >= 0) ?? false
   }

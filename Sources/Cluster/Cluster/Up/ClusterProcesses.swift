@@ -4,7 +4,7 @@ import Linux
 import NodeAgent
 import NodeAgentCore
 
-/// The processes of a cluster as its folder names them.
+/// Finds and signals a cluster's processes through the PID files in its directory.
 struct ClusterProcesses {
   let directory: ClusterDirectory
   private let bootID: String
@@ -25,13 +25,13 @@ struct ClusterProcesses {
     }
   }
 
-  /// The supervisor; nil where none runs.
+  /// Returns the supervisor, or nil if it is not running.
   func supervisor() throws(Errno) -> ProcessStatus? {
     guard try isSupervised() else { return nil }
     return try status(ProcessIdentity.read(directory.superviseLock))
   }
 
-  /// The process of that name; nil where it does not run.
+  /// Returns the named process, or nil if it is not running.
   func process(_ name: String) throws(Errno) -> ProcessStatus? {
     try status(ProcessIdentity.read(directory.pidFile(of: name)))
   }
@@ -41,7 +41,8 @@ struct ClusterProcesses {
     try process(name).flatMap { try? Files.status("/proc/\($0.pid)").owner }
   }
 
-  /// Returns the process that is handing its sockets to the one of that name, while it runs.
+  /// Returns the old process that is handing its sockets over to the named one, if it is still
+  /// running.
   func predecessor(of name: String) throws(Errno) -> ProcessStatus? {
     try status(ProcessIdentity.read(directory.predecessor(of: name)))
   }
@@ -62,7 +63,8 @@ struct ClusterProcesses {
     return try ProcessStatus.read(pid: identity.pid)
   }
 
-  /// Sends SIGTERM, waits, sends SIGKILL. How many had to be killed.
+  /// Sends SIGTERM, and SIGKILL after the grace period. Returns the number of processes that had to
+  /// be killed.
   func terminate(_ processes: [ProcessStatus], grace: Duration) throws(Errno) -> Int {
     for process in processes { try signal(process, .terminate) }
     let deadline = Machine.now() + grace
@@ -77,7 +79,7 @@ struct ClusterProcesses {
     return killed
   }
 
-  /// Has a process end, and the supervisor start it again at once.
+  /// Terminates a process, and marks it so that the supervisor restarts it immediately.
   func requestRestart(_ process: ProcessStatus, named name: String) throws(Errno) {
     try Files.replace(directory.restartMarker(of: name), with: Bytes())
     try signal(process, .terminate)

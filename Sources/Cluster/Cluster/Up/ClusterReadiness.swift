@@ -9,8 +9,8 @@ import NodeAgentCore
 import Registry
 import StoreClient
 
-/// Waits until the processes of a host do their work. Each wait has a deadline, and its error shows
-/// the end of the process's log.
+/// Waits until a host's processes are ready. Each wait has a deadline, and its error shows the end
+/// of the process's log.
 struct ClusterReadiness {
   let plan: ClusterPlan
   let directory: ClusterDirectory
@@ -21,7 +21,7 @@ struct ClusterReadiness {
 
   private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
 
-  /// Waits for the process of that name, whatever kind it is.
+  /// Waits until the named process, of any kind, is ready.
   func awaitProcess(_ name: String) async throws {
     if let member = plan.members.first(where: { $0.name == name }) {
       try await awaitMember(member)
@@ -42,8 +42,8 @@ struct ClusterReadiness {
     } else if AddOnProcesses(plan: plan, directory: directory).names.contains(name) {
       try await awaitReadiness(of: name) { _ in .ready }
     } else {
-      // A heartbeat may still stand from before; the mark of an agent or a keeper names the
-      // process.
+      // A heartbeat may be left over from an earlier process, but the session file of a node agent
+      // or host agent identifies the process.
       let sessionFile =
         plan.nodes.contains(name) ? directory.session(of: name) : directory.hostAgentSession
       try await awaitReadiness(of: name) { process in
@@ -54,8 +54,8 @@ struct ClusterReadiness {
     }
   }
 
-  /// Waits for the IPv6 range of Services. A Service that prefers dual stack and came before it
-  /// would keep one family.
+  /// Waits for the IPv6 Service range. A PreferDualStack Service that is created earlier would stay
+  /// single-stack.
   func awaitIPv6Services() async throws {
     let objects = ObjectAccess(client: try access.client())
     try await loop.pollUntil(within: Self.timeout) {
@@ -69,7 +69,7 @@ struct ClusterReadiness {
     await objects.client.close()
   }
 
-  /// The member knows a leader, and has its vote.
+  /// Waits until the member knows a leader and is a voting member.
   private func awaitMember(_ member: ClusterPlan.Member) async throws {
     let client = try access.client([member.clientURL], timeout: .seconds(1))
     var last = ""

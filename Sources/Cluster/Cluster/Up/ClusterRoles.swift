@@ -5,15 +5,15 @@ import ReconcilerKit
 import Reconcilers
 import Registry
 
-/// Who may read and write which keys of the store, by the O of a client's certificate: what `up`
-/// seeds the store with. The manual's page `roles` has the table.
+/// The initial certificate roles, which grant access to store keys by the organization (O) of a
+/// client's certificate. The `roles` manual page lists them.
 enum ClusterRoles {
   static var document: Bytes {
     let roles: JSONValue = ["roles": [node, controllerManager, scheduler, apiServer]]
     return Bytes(roles.text(.indented) + "\n")
   }
 
-  /// Every node may write what it reports and read what it is told; nothing of another's.
+  /// A node may write its own status and read its own desired state, but no keys of other nodes.
   private static let node = role(
     "node",
     [
@@ -24,15 +24,17 @@ enum ClusterRoles {
       ["grants": "/nodes/{cn}/grants", "access": "read"],
     ])
 
-  /// Every kind, also those that are defined later, because whoever ends a namespace or collects
-  /// garbage deletes of every kind; and what nodes are to do and to know of the network.
+  /// Has access to every kind, including future ones, because namespace deletion and garbage
+  /// collection delete objects of any kind. It also writes the nodes' desired state and the network
+  /// data.
   private static let controllerManager = role(
     "controller-manager",
     ["/registry/", "/nodes/", "/network/", "/allocations/"].map { prefix($0, .readWrite) }
       + elections(ReconcilerTable.controllerManager()))
 
-  /// Binds and preempts pods, chooses their volumes and devices, and charges their budgets; all
-  /// else it reads. Further schedulers stand in elections that begin with `scheduler-`.
+  /// Binds and preempts pods, chooses their volumes and devices, and updates their disruption
+  /// budgets. All other access is read-only. Additional schedulers use elections whose names start
+  /// with `scheduler-`.
   private static let scheduler = role(
     "scheduler",
     [
@@ -51,9 +53,9 @@ enum ClusterRoles {
       }
       + elections(ReconcilerTable.scheduler()))
 
-  /// Everything that users may see and want, as RBAC allows each of them, the addresses that
-  /// Services are given, and which components are alive. The page keeps its sessions, and reads the
-  /// nodes' keys for `why`. The history has its encryption key and its purges.
+  /// Has access to all API objects (RBAC restricts each user), Service IP allocations, and the
+  /// elections. The web UI stores its sessions and reads the nodes' keys for `why`. The history
+  /// stores its encryption key and its purges.
   private static let apiServer = role(
     "apiserver",
     [

@@ -7,8 +7,8 @@ import Linux
 import ReconcilerRuntimeCore
 import StoreClient
 
-/// Brings the roles of an earlier version's cluster up to this one's. What an administrator has
-/// written stays: then only what this version has and the earlier one had not is added.
+/// Upgrades the certificate roles of a cluster from an earlier version. An administrator's changes
+/// are preserved; in that case, only the permissions that are new in this version are added.
 struct ClusterRolesUpdate {
   let plan: ClusterPlan
   let directory: ClusterDirectory
@@ -28,7 +28,8 @@ struct ClusterRolesUpdate {
       _ = try await client.applyCertificateRoles(document: text)
       steps.done("certificate roles", "updated for this version")
     }
-    // The file tells what `up` offered last: only after the store has it.
+    // The file records the defaults that `up` last applied, so write it only after the store has
+    // them.
     if lastDefaults != defaults {
       try Files.replace(directory.rolesFile, with: ClusterRoles.document)
     }

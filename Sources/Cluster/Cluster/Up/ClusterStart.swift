@@ -19,9 +19,9 @@ struct ClusterStart {
   let loop: EventLoop
   let options: ClusterOptions
   let steps: StepPrinter
-  /// It returns only once every process does its work.
+  /// Whether the start waits until every process is ready.
   var waits = true
-  /// This host's member goes on as the only one.
+  /// Whether this host's member continues as the only member.
   var forcesNewCluster = false
   /// The value of `--discard-log-from` for this host's members.
   var discardedLogPosition: String?
@@ -41,7 +41,7 @@ struct ClusterStart {
   /// The free disk space that a new cluster requires.
   static let freeBytesMin: UInt64 = 512 << 20
 
-  /// The plan that runs now.
+  /// Starts the host and returns the running plan.
   func run() async throws -> ClusterPlan {
     try preflight()
     return try await run(holding: try acquireLock())
@@ -292,7 +292,7 @@ struct ClusterStart {
         ? try CertificateSync(plan: plan, directory: directory, createsMissingCAs: true).run()
         : try await HostCertificateSync(plan: plan, directory: directory, loop: loop).run()
     } catch let failure as CommandError where !plan.hasCAKeys {
-      // The control hosts may only be slower to start, and the keeper goes on asking.
+      // The control plane hosts may still be starting, and the host agent keeps retrying.
       return steps.done("certificates", "not renewed yet: \(failure.message)")
     }
     steps.done(
@@ -334,15 +334,15 @@ struct ClusterStart {
         "--force-new-cluster requires the store member to be stopped",
         advice: "run 'keelson down' first")
     }
-    // The member heeds it once, and the keeper writes the table without it.
+    // The member applies the flag once, and the host agent then rewrites the table without it.
     table.rows[index].arguments.append("--force-new-cluster")
     try directory.withFilesLocked { try files.write(table, of: plan) }
   }
 
   // MARK: - Running
 
-  /// Ends the processes whose flags change with the user's settings. The supervisor
-  /// starts them again, and pods go on meanwhile.
+  /// Stops the processes whose flags changed with the user's settings. The supervisor restarts
+  /// them, and pods keep running.
   private func stopOutdated(from earlier: ClusterPlan, to plan: ClusterPlan) throws {
     guard
       earlier.settings != plan.settings || earlier.members != plan.members
@@ -456,7 +456,7 @@ struct ClusterStart {
     }
   }
 
-  /// The namespaces that every cluster has.
+  /// Creates the namespaces that every cluster has.
   private func createSystemNamespaces(_ plan: ClusterPlan) async throws {
     let client = try StoreAccess(plan: plan, directory: directory, loop: loop).client()
     let application = ManifestApplier(access: ObjectAccess(client: client))

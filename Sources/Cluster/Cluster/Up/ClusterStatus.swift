@@ -19,9 +19,9 @@ struct ClusterStatus {
   var nodes: [Node] = []
   var components: [Component] = []
   var apiServers: [APIServer] = []
-  /// Nil for a cluster that goes without one.
+  /// Nil for a cluster without a network.
   var network: NetworkStatus?
-  /// Nil for a cluster on one host.
+  /// Nil for a single-host cluster.
   var hostAgent: HostAgentStatus?
   var addOns: [(name: String, process: ProcessStatus?)] = []
   /// The rows of the processes that the user has started beside `keelson store up`.
@@ -51,9 +51,9 @@ struct ClusterStatus {
     let health: NodeHealth?
     /// Nil in a cluster without a network.
     let address: IPAddress?
-    /// The addresses of its pods; nil where these are processes unless they ask otherwise.
+    /// The node's pod ranges. Nil if its pods run as host processes by default.
     let podRange: String?
-    /// Where its agent serves logs; nil where it does not say.
+    /// The port on which the node agent serves logs, or nil if it reports none.
     let port: Int64?
     let pods: [Pod]
     let supervisors: [ProcessStatus]
@@ -63,7 +63,7 @@ struct ClusterStatus {
     let plan: ClusterComponent
     let process: ProcessStatus?
     let liveness: ProcessReadiness
-    /// The reconcilers that it leads; nil where the store could not be asked.
+    /// The reconcilers that it leads, or nil if the store could not be read.
     let ledReconcilers: [String]?
     let isCandidate: Bool
   }
@@ -72,12 +72,13 @@ struct ClusterStatus {
     let uid: String
     let name: String
     let isDesired: Bool
-    /// As the node reports it; empty where it reports nothing.
+    /// The phase that the node reports, or empty if it reports none.
     let phase: String
     let restarts: Int64
   }
 
-  /// The timeout of each request. It is longer on an overloaded host, where slow is not dead.
+  /// The timeout of each request. It is longer on an overloaded host, so that slow processes are
+  /// not reported as failed.
   static var timeout: Duration { .seconds(2 * HostLoad.slowdown) }
 
   /// Queries all processes concurrently, so that several hung ones cost only one timeout.
@@ -180,7 +181,7 @@ struct ClusterStatus {
     }
   }
 
-  /// More reconcilers are counted: their names would break the table.
+  /// The maximum number of reconciler names in a row. Longer lists are shown as a count.
   private static let listedNamesMax = 3
 
   /// Describes a candidate that leads these reconcilers.
@@ -196,7 +197,7 @@ struct ClusterStatus {
 
   // MARK: - Nodes
 
-  /// As the agent reports it.
+  /// Returns the kubelet port from the node agent's report.
   private static func port(_ entries: [KeyValue], _ keys: NodeKeys) -> Int64? {
     let report = object(entries.first { $0.key == keys.actualNode })
     return report["status"]?["daemonEndpoints"]?["kubeletEndpoint"]?["Port"]?.int64

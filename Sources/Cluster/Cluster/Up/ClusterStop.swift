@@ -4,13 +4,13 @@ import Linux
 import NodeAgent
 import NodeAgentCore
 
-/// Stops a cluster: first who would start things again, then the pods, then the store.
+/// Stops a cluster: first the processes that would restart others, then the pods, then the store.
 struct ClusterStop {
   let plan: ClusterPlan
   let directory: ClusterDirectory
   let steps: StepPrinter
 
-  /// Pods' supervisors give their processes 10 s between SIGTERM and SIGKILL.
+  /// Pod supervisors give their processes 10 s between SIGTERM and SIGKILL.
   private static let podGrace = Duration.seconds(20)
 
   private var network: ClusterNetwork? { plan.activeNetwork(in: directory) }
@@ -20,7 +20,8 @@ struct ClusterStop {
     try stopStore()
   }
 
-  /// A host that leaves its cluster does so behind this, while its member still votes.
+  /// Stops everything except the store. A leaving host is removed after this step, while its member
+  /// can still vote.
   func stopAllButStore() throws {
     let processes = try ClusterProcesses(directory: directory)
     let sidecars = SidecarPlan(store: plan, directory: directory)
@@ -49,10 +50,10 @@ struct ClusterStop {
       try APIVirtualIP(membership)?.release()
     }
     if !plan.hasStaticPods {
-      // Longer than they give requests to be answered.
+      // The grace period is longer than the time that API servers allow for requests in flight.
       try terminate(
         "API servers", try running(plan.apiServers.map(\.name)), grace: .seconds(15), processes)
-      // Before the agents: nobody is there to take a silent node for a lost one.
+      // Stop the controllers before the agents, so that they do not treat a silent node as failed.
       try terminate(
         "components", try running(plan.components.map(\.name)), grace: .seconds(5), processes)
     }
@@ -96,7 +97,8 @@ struct ClusterStop {
   }
 
   private func releaseHost(_ processes: ClusterProcesses) throws {
-    // A supervisor that its agent started last may not have held its lock at the first look.
+    // A pod supervisor that started just before its agent stopped may not have held its lock at the
+    // first check.
     let latePodSupervisors = try plan.nodes.flatMap { try processes.podSupervisors(of: $0) }
     _ = try processes.terminate(latePodSupervisors, grace: Self.podGrace)
     let leftovers = try plan.nodes.map(release)
@@ -132,11 +134,11 @@ struct ClusterStop {
   /// `keepsData`, volumes and add-on data stay at their paths, which PersistentVolumes refer to.
   func purge(namedAs pathArgument: String, keepsData: Bool = false) throws {
     let data = try directory.dataDirectories()
-    // With a slash at its end a link would be followed.
+    // Remove a trailing slash, which would cause a symbolic link to be followed.
     let pathArgument =
       pathArgument.count > 1 && pathArgument.hasSuffix(bytes: "/")
       ? String(pathArgument.dropLast()) : pathArgument
-    // The user has prepared such a place, and the next `up` needs it.
+    // The user set up such a mount or link, and the next `up` needs it.
     let isMountOrLink =
       try Mounts.isMountPoint(directory.path)
       || Files.status(pathArgument, followLinks: false).kind == .link
@@ -152,7 +154,7 @@ struct ClusterStop {
         printError("Warning: \(error.message)")
       }
     }
-    // `cluster.json` goes last, so that a purge which was cut short can be repeated.
+    // Delete `cluster.json` last, so that an interrupted purge can be repeated.
     let paths = try Files.list(directory.path).map { "\(directory.path)/\($0)" }
       .filter { $0 != directory.clusterFile && !retained.contains($0) }
     for path in paths + [directory.clusterFile] {

@@ -88,8 +88,8 @@ final class ClusterSupervisor {
     }
   }
 
-  /// Takes the lock, or throws `wouldBlock` if another supervisor has it. Commands check for a
-  /// supervisor by sharing the lock for a moment, so this waits for those.
+  /// Acquires the lock, or throws `wouldBlock` if another supervisor holds it. Commands briefly
+  /// take a shared lock to check for a supervisor, so this waits for them.
   private static func acquire(_ lock: borrowing FileDescriptor) throws(Errno) {
     let deadline = Machine.now() + .seconds(10)
     var timer = try Epoll()
@@ -149,7 +149,8 @@ final class ClusterSupervisor {
     repairs.cancel()
   }
 
-  /// The bridge belongs to no node, so no proxy or agent looks after its table.
+  /// Repairs the bridge's nftables table. The bridge belongs to no node, so no proxy or agent
+  /// maintains it.
   private func repairNetwork() {
     updatePodRoutes()
     do {
@@ -166,7 +167,8 @@ final class ClusterSupervisor {
     }
   }
 
-  /// A key that a user or an earlier release has replaced belongs to root.
+  /// Restores the ownership of keys, because a key that a user or an earlier release has replaced
+  /// belongs to root.
   private func grantKeys() {
     for row in rows {
       guard let files = ComponentFiles(Array(row.command.dropFirst()), in: directory),
@@ -235,8 +237,8 @@ final class ClusterSupervisor {
     }
   }
 
-  /// Rows are added; a row that goes leaves its process alone. That of an add-on is not started
-  /// again.
+  /// Loads the table and adds its new rows. Removing a row does not stop its process, but a removed
+  /// add-on is no longer restarted.
   private func readTable() throws(Failure) {
     let bytes: Bytes
     do throws(Errno) {
@@ -261,7 +263,7 @@ final class ClusterSupervisor {
         adopt(row.name)
         host.enqueue(.added(row.name, pid: processes[row.name]?.pid))
       } else {
-        // A new command counts from the next start.
+        // A changed command takes effect at the next start.
         processes[row.name]?.row = row
       }
     }
@@ -380,7 +382,8 @@ final class ClusterSupervisor {
       specification.descriptors = [nil, log.rawValue, log.rawValue]
       specification.directory = "/"
       specification.newSession = true
-      // The table says all that the process needs: settings of whoever called `up` are not for it.
+      // The table has all the settings that the process needs, so it must not inherit the
+      // `KEELSON_` variables of the caller of `up`.
       specification.environment = try ProxyEnvironment(directory: directory)
         .applied(to: Machine.environment.filter { !$0.hasPrefix("KEELSON_") })
       if let old = ProcessIdentity.read(directory.predecessor(of: name)),
@@ -392,7 +395,8 @@ final class ClusterSupervisor {
       let pid = gated.pid
       guard let status = try ProcessStatus.read(pid: pid) else { throw Errno.noProcess }
       let identity = ProcessIdentity(pid: pid, startTicks: status.startTicks, boot: bootID)
-      // Recorded before it runs: a successor of this supervisor finds it, and starts no second one.
+      // Record the process before it runs, so that a later supervisor finds it and does not start a
+      // duplicate.
       try Files.replace(directory.pidFile(of: name), with: identity.line)
       processes[name]?.pid = try gated.resume().pid
       logger.info("process started", ["process": name, "pid": pid])

@@ -34,7 +34,7 @@ struct ComponentLogs {
     defer { try? Files.remove(temporaryPath) }
     try Self.copyRemainder(of: log, to: copy)
     try copy.sync()
-    // A process that somebody else has stopped must stay stopped.
+    // A process that was already stopped must stay stopped.
     let running = try writers(of: name).filter { $0.state != "T" }
     try Files.open(pauseMarker(name), [.write, .create], mode: 0o600).close()
     defer {

@@ -35,8 +35,8 @@ struct ControlPlaneLabel {
     }
   }
 
-  /// Adds the label whenever this host's Node is registered again. Returns nil at once if the Node
-  /// needs no label, and zero when the store's members have changed.
+  /// Adds the label whenever this host's Node is registered again. Returns nil immediately if the
+  /// Node needs no label, and zero when the store's members have changed.
   func maintain(in directory: ClusterDirectory) async throws -> Duration? {
     let plan = try ClusterPlan.existing(in: directory)
     guard plan.roles.isSuperset(of: [.controlPlane, .node]), let name = plan.nodes.first else {

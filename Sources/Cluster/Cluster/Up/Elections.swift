@@ -5,7 +5,7 @@ import Linux
 import Objects
 import StoreClient
 
-/// Who stands in which election of the control plane, as `/election/` tells.
+/// The candidates of the control plane's leader elections, read from `/election/`.
 struct Elections {
   private struct Candidate {
     let reconciler: String
@@ -14,7 +14,7 @@ struct Elections {
   }
 
   private var candidates: [Candidate] = []
-  /// The host whose processes are asked about, where the cluster has several.
+  /// The host whose processes are queried, in a multi-host cluster.
   private var host: Host?
 
   static func read(_ client: StoreClient, on host: Host? = nil) async throws(StoreError)
@@ -33,7 +33,7 @@ struct Elections {
     return elections
   }
 
-  /// The reconcilers for which somebody stands.
+  /// The reconcilers that have at least one candidate.
   var reconcilers: Set<String> { Set(candidates.map(\.reconciler)) }
 
   /// The hosts that have a candidate, in a multi-host cluster.
@@ -41,19 +41,20 @@ struct Elections {
     Set(candidates.compactMap { $0.identity.split(atLast: "@").map { String($0.after) } })
   }
 
-  /// Whether this process of the component is a candidate anywhere.
+  /// Whether this process of the component is a candidate in any election.
   func isCandidate(_ component: ClusterComponent, _ process: ProcessStatus) -> Bool {
     let identity = Self.identity(component, process) + (host.map { "@" + $0.name } ?? "")
     return candidates.contains { $0.identity == identity }
   }
 
-  /// The elections in which this process is the oldest candidate, by name.
+  /// Returns the names of the elections in which this process is the oldest candidate.
   func ledReconcilers(_ component: ClusterComponent, _ process: ProcessStatus) -> [String] {
     let identity = Self.identity(component, process) + (host.map { "@" + $0.name } ?? "")
     return leaders.filter { $0.identity == identity }.map(\.reconciler)
   }
 
-  /// Who leads a reconciler: `scheduler-4711`; nil where nobody stands.
+  /// Returns the identity of a reconciler's leader, such as `scheduler-4711`, or nil if it has no
+  /// candidate.
   func leader(of reconciler: String) -> String? {
     leaders.first { $0.reconciler == reconciler }?.identity
   }

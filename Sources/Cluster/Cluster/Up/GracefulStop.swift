@@ -13,7 +13,7 @@ struct GracefulStop {
   let directory: ClusterDirectory
   let loop: EventLoop
 
-  /// With the critical pods, the stop then fits into the timeout of the systemd unit.
+  /// Including the critical pods, the stop then fits within the timeout of the systemd unit.
   static let gracePeriodDefault = "5m"
 
   func run(gracePeriod: Duration, steps: StepPrinter) async throws {

@@ -5,7 +5,8 @@ import JSON
 import Linux
 import Objects
 
-/// What kubectl reads to find a cluster and to prove who asks (client-go clientcmd/api/v1 Config).
+/// A kubeconfig, which holds the cluster addresses and credentials for kubectl (client-go
+/// clientcmd/api/v1 Config).
 struct Kubeconfig {
   var value: JSONValue
 
@@ -14,7 +15,8 @@ struct Kubeconfig {
 
   var encoded: Bytes { Bytes(value.yaml) }
 
-  /// With everything in it, so that it can be copied elsewhere: as secret as the key that it holds.
+  /// Returns a self-contained kubeconfig that can be copied elsewhere. It contains the
+  /// administrator's private key.
   static func of(_ plan: ClusterPlan, directory: ClusterDirectory) throws(Errno) -> Kubeconfig {
     let caData = try data(plan.caBundlePath(.api, in: directory))
     let clusters = servers(of: plan).map { server -> JSONValue in
@@ -38,9 +40,9 @@ struct Kubeconfig {
     ])
   }
 
-  /// On one host the first API server is `keelson`, and further ones are `keelson-2` and so on.
-  /// With several hosts `keelson` is the API's address, or else this host, and each has
-  /// `keelson-NAME`.
+  /// Returns the named API endpoints. On a single host, they are `keelson`, `keelson-2` and so on.
+  /// In a multi-host cluster, `keelson` is the API virtual IP or else this host, and each control
+  /// plane host is `keelson-NAME`.
   private static func servers(of plan: ClusterPlan) -> [(name: String, url: String)] {
     guard let membership = plan.membership else {
       return plan.apiServers.map { ($0.number == 1 ? name : "\(name)-\($0.number)", $0.url) }
@@ -56,9 +58,9 @@ struct Kubeconfig {
   }
 
   enum Failure: Error, Hashable {
-    /// Not one YAML document.
+    /// The file is not a single valid YAML document.
     case unreadable(String)
-    /// It is one, and no kubeconfig.
+    /// The document is not a kubeconfig.
     case notConfig(String)
 
     var message: String {
@@ -73,7 +75,7 @@ struct Kubeconfig {
     self.value = value
   }
 
-  /// A user's file; nothing at all is an empty one.
+  /// Parses a user's file. An empty file is an empty kubeconfig.
   init(decoding bytes: Bytes) throws(Failure) {
     let documents: [YAMLDocument]
     do throws(YAMLError) {
@@ -139,8 +141,8 @@ struct Kubeconfig {
     return Kubeconfig(value: .object(result))
   }
 
-  /// Takes the other's clusters, contexts and users, in place of those of the same names, and its
-  /// choice of a context. Everything else stays as and where it is, a context's namespace too.
+  /// Merges the clusters, contexts, users and current context of `other`, and replaces entries with
+  /// the same names. Everything else is preserved in order, including a context's namespace.
   mutating func merge(_ other: Kubeconfig) {
     guard var object = value.object else { preconditionFailure("a config is a mapping") }
     for list in Self.lists {

@@ -5,11 +5,11 @@ import JSON
 import Linux
 import Objects
 
-/// A user's own kubeconfig.
+/// The user's kubeconfig file.
 struct KubeconfigFile {
   let path: String
 
-  /// Throws where `merge` would, before anything is started.
+  /// Throws if `merge` would fail to read the file. Call it before anything is started.
   func check() throws {
     _ = try read()
   }
@@ -26,8 +26,8 @@ struct KubeconfigFile {
     }
   }
 
-  /// Adds a cluster; the file is replaced as a whole or not at all. Comments do not survive, as
-  /// under `kubectl config`. Gives what was done, for the user.
+  /// Adds a cluster, and replaces the file atomically. Comments are lost, as with `kubectl config`.
+  /// Returns a message for the user.
   func merge(_ addition: Kubeconfig) throws -> String {
     let target = try target()
     let exists = Files.exists(target)
@@ -47,7 +47,8 @@ struct KubeconfigFile {
     return "added context \(name) to \(path) and set it as the current context"
   }
 
-  /// A link stays one: what it points to is replaced.
+  /// Returns the file to replace. For a symbolic link, that is its target, so that the link is
+  /// preserved.
   private func target() throws(Errno) -> String {
     guard Files.exists(path), try Files.status(path, followLinks: false).kind == .link else {
       return path

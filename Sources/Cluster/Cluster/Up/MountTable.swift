@@ -3,7 +3,8 @@ import ClusterCore
 import CommandKit
 import Linux
 
-/// The checks that keep files off the root file system while their own one is not mounted.
+/// Checks that prevent writes to the root file system while the intended file system is not
+/// mounted.
 enum MountTable {
   /// Throws if /etc/fstab has a file system for the path that is not mounted.
   static func requireMounted(_ path: String, for operation: String) throws {

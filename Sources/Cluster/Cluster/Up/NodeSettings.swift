@@ -2,21 +2,21 @@ import Base
 import JSON
 import NodeAgentCore
 
-/// The settings that all nodes of a cluster share. The defaults are those of a cluster that is
-/// older than containers.
+/// The settings that all nodes of a cluster share. The defaults match a cluster that was created
+/// before containers were supported.
 struct NodeSettings: Hashable, Sendable {
   var runtime = RuntimeClass.process
-  /// Each node gets a /24 of it.
+  /// The pod range. Each node gets a /24 of it.
   var clusterRange = NetworkSettings.defaultClusterRange
-  /// The user's own, each as `--name=value`.
+  /// The user's agent flags, each as `--name=value`.
   var agentFlags: [String] = []
 
-  /// Leaves room for `ClusterPlan.nodesMax` nodes.
+  /// The longest prefix that has enough addresses for `ClusterPlan.nodesMax` nodes.
   static let prefixLengthMax: UInt8 = 17
 
   init() {}
 
-  /// Fails if the value is not one that `json` gives.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   init?(_ json: JSONValue) {
     guard let runtime = json["runtime"]?.string.flatMap(RuntimeClass.init(rawValue:)),
       let range = json["clusterCIDR"]?.string.flatMap({ IPv4Range($0) }),

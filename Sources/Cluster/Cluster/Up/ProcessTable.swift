@@ -1,18 +1,19 @@
 import Base
 import JSON
 
-/// What `keelson supervise` keeps running: `run/processes.json`.
+/// The processes that `keelson supervise` keeps running, stored in `run/processes.json`.
 struct ProcessTable: Hashable, Sendable {
   struct Row: Hashable, Sendable {
     var name: String
     /// The program's path, then its arguments.
     var arguments: [String]
-    /// An agent runs it as a static pod, and the supervisor leaves it alone.
+    /// Whether a node agent runs the process as a static pod, instead of the supervisor.
     var isPod = false
-    /// The process is an add-on's, so its row comes and goes while the cluster runs.
+    /// Whether the process belongs to an add-on, whose row can be added or removed while the
+    /// cluster runs.
     var isAddOn = false
 
-    /// The program and its arguments, without what enters a namespace before.
+    /// The program and its arguments, without the `nsenter` prefix.
     var command: [String] {
       arguments[0].hasSuffix("/nsenter") ? Array(arguments.dropFirst(2)) : arguments
     }
@@ -31,7 +32,7 @@ struct ProcessTable: Hashable, Sendable {
   }
 
   var rows: [Row]
-  /// The supervisor becomes this program at SIGHUP. Earlier versions name none.
+  /// The program that the supervisor executes on SIGHUP. Nil in tables of earlier versions.
   var program: String?
 
   private static let format = "keelson.processes/1"

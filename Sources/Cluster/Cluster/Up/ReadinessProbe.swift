@@ -6,7 +6,7 @@ import HTTP
 import NodeAgent
 import Transport
 
-/// The answer of a process to `GET /readyz`.
+/// The result of a `GET /readyz` request to a process.
 enum ProcessReadiness: Hashable {
   case ready
   case notReady(String)
@@ -21,7 +21,7 @@ enum ProcessReadiness: Hashable {
   }
 }
 
-/// Asks the processes of a cluster on this host whether they are ready.
+/// Checks whether the cluster's processes on this host are ready.
 struct ReadinessProbe: Sendable {
   let http: HTTPClient
   private let loop: EventLoop
@@ -29,13 +29,13 @@ struct ReadinessProbe: Sendable {
 
   private static var timeout: Duration { ClusterStatus.timeout }
 
-  /// Makes a probe for plain HTTP.
+  /// Creates a probe for plain HTTP.
   init(loop: EventLoop) {
     http = HTTPClient(loop: loop, settings: ChannelSettings())
     self.loop = loop
   }
 
-  /// Makes a probe for the API servers, which asks as their administrator.
+  /// Creates a probe for the API servers, which authenticates as the administrator.
   init(
     plan: ClusterPlan, directory: ClusterDirectory, loop: EventLoop, bodyBytesMax: Int = 16 << 20
   )
@@ -69,7 +69,7 @@ struct ReadinessProbe: Sendable {
     await state(at: server.url, path: "/readyz" + check)
   }
 
-  /// Reads the faults that leave an API server ready from its metrics.
+  /// Reads from an API server's metrics the faults that do not affect its readiness.
   func faults(of server: ClusterAPIServer) async throws -> (
     unreadableKeys: Int, isHistoryFailing: Bool
   ) {
@@ -96,8 +96,8 @@ struct ReadinessProbe: Sendable {
     await state(at: "http://127.0.0.1:\(component.metricsPort)", path: "/livez")
   }
 
-  /// Whether a request times out. A refused one does not count, because a sidecar may be starting,
-  /// or its user may have chosen another port.
+  /// Whether a request times out. A refused connection does not count, because a sidecar may be
+  /// starting, or its user may have chosen another port.
   func timesOut(at origin: String) async -> Bool {
     do {
       _ = try await get(URL(origin + "/readyz"))

@@ -2,7 +2,7 @@ public import Base
 public import CommandKit
 public import EventLoop
 
-/// Runs a command on the cluster that `--dir` names, which has to exist.
+/// Runs a command on the existing cluster that `--dir` selects.
 public func runOnCluster(
   _ flags: FlagSet, _ arguments: [String],
   _ body:

@@ -6,13 +6,14 @@ import JSON
 import Linux
 import StoreClient
 
-/// The store as this host asks it: as its administrator, or as a node if that is all it is.
+/// Creates this host's store clients, with administrator credentials, or with node credentials on a
+/// worker node.
 struct StoreAccess {
   let plan: ClusterPlan
   let directory: ClusterDirectory
   let loop: EventLoop
 
-  /// Without `endpoints` it asks all members.
+  /// Returns a client for `endpoints`, or for all members by default.
   func client(_ endpoints: [String]? = nil, timeout: Duration = .seconds(5)) throws -> StoreClient {
     let access = plan.storeAccess(in: directory)
     return try StoreClient(
@@ -41,7 +42,8 @@ extension ClusterPlan {
     return (roles.isServer ? endpoints : nodeEndpoints(from: .loopback), credentials)
   }
 
-  /// Returns `client.json`, from which the other commands on this host learn where the store is.
+  /// Returns the contents of `client.json`, which other commands on this host read to connect to
+  /// the store.
   func clientFile(directory: ClusterDirectory) -> Bytes {
     let (endpoints, credentials) = storeAccess(in: directory)
     var roles = JSONObject()

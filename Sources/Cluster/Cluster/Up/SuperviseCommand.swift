@@ -6,7 +6,7 @@ import NodeAgent
 import NodeAgentCore
 
 extension Command {
-  /// Left behind by `keelson up`; not for users.
+  /// An internal command that `keelson up` starts in the background.
   public static let supervise = Command(
     "supervise", summary: "Start and restart the cluster's processes (run by keelson up)."
   ) {
@@ -31,8 +31,8 @@ extension Command {
     }
   }
 
-  /// `keelson __recorded FILE PROGRAM ...` names itself in the file as the supervisor would, and
-  /// then becomes the program. So a static pod is found like every other process of the cluster.
+  /// `keelson __recorded FILE PROGRAM ...` writes a PID file as the supervisor would, and then
+  /// executes the program. A static pod can therefore be found like any other cluster process.
   public static let recordPID = Command(
     "__recorded", summary: "Write this process's PID and start time to FILE, then run PROGRAM."
   ) {

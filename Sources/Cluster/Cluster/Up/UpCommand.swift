@@ -164,7 +164,7 @@ func recordSupervisor(of directory: ClusterDirectory, _ values: FlagValues) thro
   }
 }
 
-/// Commands to try, as they can be typed here.
+/// Returns example commands that work on this host.
 private func hints(_ plan: ClusterPlan, _ directory: ClusterDirectory) throws -> String {
   let program = try programCommand(for: directory)
   let workload =
@@ -213,7 +213,7 @@ func etcdctlCommand(_ arguments: String, _ plan: ClusterPlan, _ directory: Clust
   """
 }
 
-/// How a shell in this folder finds the running program.
+/// Returns the name or path by which a shell in the working directory can run this program.
 private func executableName() throws(Errno) -> String {
   let path = try Machine.executablePath()
   let searchPath = Machine.environmentValue("PATH") ?? ""

@@ -9,7 +9,7 @@ import Linux
 /// it continues in an unhealthy cluster, which is a common reason for a restart.
 struct ComponentRestart {
   let plan: ClusterPlan
-  /// The start that this restart is a part of. It has the lock of `up`.
+  /// The start that this restart is a part of. It holds the lock of `up`.
   let start: ClusterStart
 
   func run() async throws {

@@ -7,7 +7,8 @@ public struct ComponentVersion {
   public let version: String
   public let commit: String
 
-  /// Lists the processes on this host. Their executable is asked, so this needs no working store.
+  /// Lists the processes on this host. It runs their executables to get the versions, so it needs
+  /// no working store.
   public static func running(in directory: ClusterDirectory) throws -> [ComponentVersion] {
     guard Files.exists(directory.path) else { return [] }
     // Another user must not choose the programs that this one runs.

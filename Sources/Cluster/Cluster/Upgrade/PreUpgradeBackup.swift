@@ -6,7 +6,7 @@ import EventLoop
 import Linux
 import StoreClient
 
-/// The backup that `keelson upgrade apply` takes before it changes anything. The caller must have
+/// The backup that `keelson upgrade apply` takes before it changes anything. The caller must hold
 /// the lock of `up`.
 struct PreUpgradeBackup {
   let plan: ClusterPlan
@@ -47,7 +47,7 @@ struct PreUpgradeBackup {
       }
       steps.done("backup", "saved in \(path)")
     } catch StoreError.status(let status) where status.code == Self.unimplemented {
-      // Only an upgrade can give such a store the means to take a backup.
+      // Such a store gains backup support only through the upgrade.
       steps.done("backup", "skipped: the running store is too old to write snapshots")
     } catch {
       let reason = (error as? CommandError)?.message ?? "\(error)"

@@ -2,18 +2,18 @@ import Base
 import CommandKit
 import Linux
 
-/// The folder `previous`, which has what ran before the last upgrade: the program, and the table of
-/// processes that runs it.
+/// The `previous` directory, which holds the executable and the process table from before the last
+/// upgrade.
 struct PreviousVersion {
   let directory: ClusterDirectory
 
   var program: KeelsonExecutable { KeelsonExecutable(directory.previous + "/keelson") }
   private var tableFile: String { directory.previous + "/processes.json" }
-  /// It names the program for which all this was saved.
+  /// The file that identifies the new executable for which the previous version was saved.
   private var successorFile: String { directory.previous + "/successor" }
 
-  /// Copies the program from the running processes, since a package has replaced its file by now.
-  /// Returns false where only flags change, or where this upgrade was begun before.
+  /// Copies the executable from a running process, because a package has already replaced the file.
+  /// Returns false if only flags change, or if this upgrade was started before.
   func save(_ changes: [Upgrade.OutdatedProcess], of next: ProcessTable) throws -> Bool {
     let executableStatus = try Files.status(try Machine.executablePath())
     let successor = Bytes(

@@ -3,13 +3,13 @@ import CommandKit
 import EventLoop
 import Linux
 
-/// Has running processes replaced by what the table of processes says now, one at a time.
+/// Replaces running processes one at a time, so that they match the process table.
 struct ProcessReplacement {
   let plan: ClusterPlan
   let directory: ClusterDirectory
   let loop: EventLoop
 
-  /// It is longer than an API server gives requests to be answered.
+  /// Longer than the time that an API server allows for requests in flight.
   private static let grace = Duration.seconds(15)
   /// An API server reads all objects before it takes over.
   private static let handoverTimeout = Duration.seconds(120)
@@ -18,7 +18,7 @@ struct ProcessReplacement {
     ClusterReadiness(plan: plan, directory: directory, loop: loop)
   }
 
-  /// Waits until nobody else replaces processes on this host.
+  /// Acquires the lock that serializes process replacements on this host.
   func acquireLock() async throws -> FileDescriptor {
     let lock = try Files.open(directory.replacementLock, [.write, .create], mode: 0o600)
     try await loop.pollUntil(within: .seconds(300)) {
@@ -32,8 +32,8 @@ struct ProcessReplacement {
     return lock
   }
 
-  /// Runs `body` between two replacements, so that it misses no process that is only being started
-  /// anew. One that takes longer than `timeout` is not waited for.
+  /// Runs `body` between replacements, so that it does not see a restarting process as stopped.
+  /// Waits at most `timeout` for the current replacement.
   func betweenReplacements<Value>(
     timeout: Duration, _ body: () async throws -> Value
   ) async throws -> Value {
@@ -48,14 +48,14 @@ struct ProcessReplacement {
     return value
   }
 
-  /// Writes the table anew, replaces the processes that know other servers, and returns their
+  /// Rewrites the table, replaces the processes that have outdated server lists, and returns their
   /// names.
   func updateServerLists() async throws -> [String] {
     let lock = try await acquireLock()
     let files = ClusterFiles(directory: directory)
     let table = try files.write(program: try files.table().program)
     var replaced: [String] = []
-    // A static pod follows its manifest.
+    // A static pod restarts when its manifest changes.
     for row in table.rows where !row.isPod {
       let running = try RunningCommand(try ClusterProcesses(directory: directory).process(row.name))
       guard let running, !running.hasSameServers(of: row) else { continue }
@@ -75,8 +75,7 @@ struct ProcessReplacement {
       if try await !waitForExit(old, within: Self.grace) { try processes.signal(old, .kill) }
       if !blocker.isEmpty { method += ", because \(blocker)" }
     } else {
-      // The supervisor takes this as the order to start a successor, which then dismisses the old
-      // one.
+      // The rename makes the supervisor start a successor, which then terminates the old process.
       try Files.rename(directory.pidFile(of: row.name), to: directory.predecessor(of: row.name))
       guard try await waitForExit(old, within: Self.handoverTimeout) else {
         throw readiness.failure(
@@ -91,7 +90,8 @@ struct ProcessReplacement {
     return method
   }
 
-  /// The text is empty for a process that never hands its sockets over.
+  /// Returns why the sockets cannot be handed over, or nil if they can. The reason is empty for a
+  /// process that never hands them over.
   private func handoverBlocker(from old: ProcessStatus, to row: ProcessTable.Row) -> String? {
     guard plan.isAPIServer(row) || row.command[1] == "dns" else { return "" }
     guard KeelsonExecutable(row.command[0]).supportsTakeover(row.command[1]) else {
@@ -119,7 +119,7 @@ struct ProcessReplacement {
 }
 
 extension ClusterPlan {
-  /// Tells whether the row is an API server that can be replaced without closing its sockets.
+  /// Whether the row is an API server that can be replaced without closing its sockets.
   func isAPIServer(_ row: ProcessTable.Row) -> Bool {
     !row.isPod && apiServers.contains { $0.name == row.name }
   }

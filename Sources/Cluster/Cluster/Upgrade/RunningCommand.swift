@@ -1,20 +1,21 @@
 import Base
 import Linux
 
-/// What a process of the cluster was started with, as the kernel tells it.
+/// The executable and arguments of a running cluster process, read from /proc.
 struct RunningCommand {
   let process: ProcessStatus
-  /// The arguments behind the program's path.
+  /// The arguments after the program's path.
   let arguments: [String]
   private let file: FileStatus
 
-  /// These follow the cluster's members too, and are no reason to start anything anew.
+  /// Flags that are ignored in comparisons. They change with the cluster's members, but do not
+  /// require a restart.
   private static let ignoredFlags = [
     "--discard-log-from", "--force-new-cluster", "--initial-cluster", "--initial-cluster-state",
     "--keepalive-time", "--keepalive-timeout",
   ]
 
-  /// Fails where the process has ended.
+  /// Fails if the process has exited.
   init?(_ process: ProcessStatus?) throws(Errno) {
     guard let process else { return nil }
     self.process = process
@@ -29,10 +30,10 @@ struct RunningCommand {
     }
   }
 
-  /// This reads the program even after its file was replaced or removed.
+  /// A path to the executable that works even after its file is replaced or removed.
   var program: String { "/proc/\(process.pid)/exe" }
 
-  /// Tells whether it runs that file, or one with the same bytes.
+  /// Whether the process runs that file, or one with the same contents.
   func runs(_ path: String) throws(Errno) -> Bool {
     let other = try Files.status(path)
     if (file.device, file.inode) == (other.device, other.inode) { return true }
@@ -40,12 +41,12 @@ struct RunningCommand {
     return try Files.read(program) == Files.read(path)
   }
 
-  /// Tells whether a row names the same servers.
+  /// Whether a row lists the same servers.
   func hasSameServers(of row: ProcessTable.Row) -> Bool {
     Self.split(arguments).servers == Self.split(row.command.dropFirst()).servers
   }
 
-  /// Tells whether a row has the same flags otherwise.
+  /// Whether a row has the same flags, apart from the server lists.
   func hasSameFlags(of row: ProcessTable.Row) -> Bool {
     Self.split(arguments).others == Self.split(row.command.dropFirst()).others
   }

@@ -13,9 +13,10 @@ struct Upgrade {
   let plan: ClusterPlan
   let directory: ClusterDirectory
   let loop: EventLoop
-  /// Members are replaced even where the store then has no majority for a moment.
+  /// Whether members are replaced even if the store briefly loses quorum.
   var isForced = false
-  /// Processes that started earlier, in clock ticks after boot, are replaced even if up to date.
+  /// Processes that started before this time, in clock ticks after boot, are replaced even if up to
+  /// date.
   var earliestStartTicks: UInt64 = 0
   var steps = StepPrinter()
   var skipsBackup = false
@@ -34,7 +35,7 @@ struct Upgrade {
   private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
   private var previous: PreviousVersion { PreviousVersion(directory: directory) }
 
-  /// Lists what has to be replaced for this program, in the order of an upgrade.
+  /// Returns the processes that must be replaced to run this executable, in upgrade order.
   func outdated() throws -> [OutdatedProcess] {
     let supervisor = try RunningCommand(try ClusterProcesses(directory: directory).supervisor())
     let outdatedSupervisor = try supervisor.flatMap { running -> OutdatedProcess? in
@@ -65,7 +66,7 @@ struct Upgrade {
       name: row.name, running: running, row: row, runsOtherProgram: runsOtherProgram)
   }
 
-  /// `table` is the table that is to run, or nil for that of this binary.
+  /// Observes the host. `table` is the desired process table, or nil for that of this binary.
   func observe(_ changes: [OutdatedProcess], under table: ProcessTable? = nil) throws -> UpgradePlan
   {
     var observed = UpgradePlan()
@@ -121,7 +122,7 @@ struct Upgrade {
     }
   }
 
-  /// Every member has to be up to date, or stopping one more may stop the store.
+  /// Throws unless every member is serving, because restarting another one could lose quorum.
   func checkMembers() async throws {
     for endpoint in plan.endpoints where !isForced {
       let store = HostStore(try access.client([endpoint]))
@@ -152,7 +153,7 @@ struct Upgrade {
     return changes.count
   }
 
-  /// Performs steps of `UpgradePlan`. For steps that change the host, the caller must have both
+  /// Performs steps of `UpgradePlan`. For steps that change the host, the caller must hold both
   /// locks. `previousTable` is set for a rollback.
   func perform(
     _ planned: [UpgradePlan.Step], _ changes: [OutdatedProcess], previousTable: ProcessTable? = nil
@@ -199,7 +200,8 @@ struct Upgrade {
     ClusterStart(directory: directory, loop: loop, options: try .none(), steps: steps)
   }
 
-  /// Whether a program can open the members' data. Format 4 is written only once users are used.
+  /// Whether a program can open the members' data. Format 4 is written only once the store's user
+  /// authentication is used.
   private func canReadStore(_ program: KeelsonExecutable) async -> Bool {
     let format = program.storeFormat
     guard format < StoreConfiguration.newestFormat else { return true }
@@ -210,15 +212,15 @@ struct Upgrade {
     do throws(StoreError) {
       isUnused = try await client.auth(AuthStatusRequest()).authRevision == 1
     } catch {
-      // A member that has not been upgraded yet lacks the call, and prevents the use of users.
+      // A member that has not been upgraded lacks the RPC, and prevents the use of authentication.
       if case .status(let status) = error { isUnused = status.code == 12 } else { isUnused = false }
     }
     await client.close()
     return isUnused
   }
 
-  /// Goes back to what ran before the last upgrade, nodes first. Returns false where the members
-  /// stay, since the earlier program does not know their format.
+  /// Rolls back to the version from before the last upgrade, nodes first. Returns false if the
+  /// members were not rolled back, because that version cannot read their data format.
   func rollBack() async throws -> Bool {
     var table = try previous.table()
     let upLock = try start().acquireLock()
@@ -240,7 +242,7 @@ struct Upgrade {
     return includesMembers
   }
 
-  /// Replaces the API servers by ones that use every member except the named one.
+  /// Replaces the API servers with processes that use every member except the named one.
   private func moveAPIServers(awayFrom name: String, _ table: ProcessTable) async throws {
     let excluded = plan.members.first { $0.name == name }?.clientURL
     var table = table
@@ -259,7 +261,8 @@ struct Upgrade {
     steps.done(row.name, try await replacement.replace(change.running.process, by: row))
   }
 
-  /// A supervisor of an earlier version ends at the signal, and another is started then.
+  /// Makes the supervisor execute the new binary. A supervisor of an earlier version exits on the
+  /// signal, and a new one is then started.
   private func replace(supervisor old: ProcessStatus) async throws {
     let processes = try ClusterProcesses(directory: directory)
     try processes.signal(old, .hangUp)

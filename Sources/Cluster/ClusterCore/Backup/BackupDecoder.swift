@@ -1,10 +1,11 @@
 public import Base
 import ImageStoreCore
 
-/// Reads a backup archive from pieces of any size. The events can be trusted only after `finish`
+/// Reads a backup archive from chunks of any size. The events can be trusted only after `finish`
 /// has succeeded, because the checksums are at the end of the archive.
 public struct BackupDecoder {
-  /// Each entry gives `begin`, any number of `contents`, and `end`. Parts are joined.
+  /// Each entry produces `begin`, any number of `contents`, and `end`. The parts of a split entry
+  /// are joined.
   public enum Event: Hashable, Sendable {
     case begin(path: String)
     case contents(Bytes)

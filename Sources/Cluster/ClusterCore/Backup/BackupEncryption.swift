@@ -9,7 +9,7 @@ public protocol BackupCipher {
 /// The parameters that turn a passphrase into the key of one archive, with PBKDF2-HMAC-SHA256.
 public struct BackupKeyParameters: Hashable, Sendable {
   public static let saltBytes = 32
-  /// Limits the time that a damaged header can cost.
+  /// Limits the CPU time that a corrupt header can cost.
   static let iterationsMax: UInt32 = 1 << 24
 
   public let salt: Bytes

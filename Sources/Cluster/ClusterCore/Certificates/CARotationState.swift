@@ -1,31 +1,30 @@
 public import Base
 
-/// The authorities that one trust domain trusts, and the steps by which a new one takes the old
-/// one's place.
+/// The CAs that one trust domain trusts, and the steps that rotate from an old CA to a new one.
 ///
 ///     step         trusted     signs
 ///                  old         old
-///     introduce    old, new    old      at two thirds of the old one's life
-///     promote      new, old    new      one leaf's validity later
-///     retire       new         new      at the old one's end
+///     introduce    old, new    old      at two thirds of the old CA's lifetime
+///     promote      new, old    new      one leaf validity period later
+///     retire       new         new      when the old CA expires
 ///
-/// A copied kubeconfig holds the authorities and a leaf, and is of no use once that leaf has ended.
-/// So by the promotion every copy that still works knows the new authority, and nobody is turned
-/// away.
+/// A copied kubeconfig contains the CAs and a leaf certificate, and stops working when that leaf
+/// expires. By the time of the promotion, every working copy therefore trusts the new CA, and no
+/// client is locked out.
 public struct CARotationState: Hashable, Sendable {
-  /// This authority signs the leaves.
+  /// The CA that signs leaf certificates.
   public var signer: CertificateLifetime
-  /// This one is trusted and does not sign yet.
+  /// The new CA, which is trusted but does not sign yet.
   public var successor: CertificateLifetime?
-  /// These are trusted and sign no more.
+  /// The old CAs, which are still trusted but no longer sign.
   public var predecessors: [CertificateLifetime]
 
   public enum Step: Hashable, Sendable {
     case introduce
     case promote
-    /// Ends the trust in the predecessor of that index.
+    /// Stops trusting the predecessor at that index.
     case retire(Int)
-    /// Ends the trust in a successor that has never signed.
+    /// Stops trusting a successor that has never signed.
     case withdraw
   }
 
@@ -38,12 +37,13 @@ public struct CARotationState: Hashable, Sendable {
     self.predecessors = predecessors
   }
 
-  /// Returns the step that falls due first, and its time, which may have passed.
+  /// Returns the next step and the time at which it is due, which may be in the past.
   public func next(under validity: CertificateValidity) -> (step: Step, due: WallTime) {
     var next = (step: Step.introduce, due: signer.renewalTime)
     if let successor {
       let trustedByAllAt = successor.start.milliseconds + validity.leafValidity.milliseconds
-      // A cluster that was switched off has introduced it late, and cannot wait that long.
+      // A cluster that was switched off may have introduced the successor late, and cannot wait
+      // that long.
       next = (.promote, min(WallTime(milliseconds: trustedByAllAt), signer.time(atTwelfths: 11)))
     }
     for (index, predecessor) in predecessors.enumerated() where predecessor.end < next.due {
@@ -52,15 +52,16 @@ public struct CARotationState: Hashable, Sendable {
     return next
   }
 
-  /// Returns the step that has to be taken now, if there is one.
+  /// Returns the step that is due now, if any.
   public func step(at now: WallTime, under validity: CertificateValidity) -> Step? {
-    // A clock that was ahead has made it, and nobody would accept what it signs.
+    // The successor was created while the clock was ahead, so no client would accept the
+    // certificates that it signs.
     if successor?.startsInFuture(at: now) == true { return .withdraw }
     let (step, due) = next(under: validity)
     return due <= now ? step : nil
   }
 
-  /// The step that carries a rollover on without waiting, or that begins one.
+  /// The step that starts a rotation, or advances it without waiting.
   public var nextManualStep: Step {
     if successor != nil { return .promote }
     return predecessors.isEmpty ? .introduce : .retire(0)

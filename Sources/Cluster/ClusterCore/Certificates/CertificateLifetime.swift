@@ -1,6 +1,6 @@
 public import Base
 
-/// The time from a certificate's making to its end.
+/// The period from a certificate's issuance to its expiry.
 public struct CertificateLifetime: Hashable, Sendable {
   public let start: WallTime
   public let end: WallTime
@@ -10,20 +10,20 @@ public struct CertificateLifetime: Hashable, Sendable {
     self.end = end
   }
 
-  /// A certificate is replaced at two thirds of its life. The last third is for mending what
-  /// hinders that.
+  /// The renewal time, at two thirds of the lifetime. The last third leaves time to fix a failing
+  /// renewal.
   public var renewalTime: WallTime { time(atTwelfths: 8) }
 
-  /// Tells whether a leaf of this lifetime has to be replaced.
+  /// Returns whether a leaf certificate with this lifetime must be renewed.
   ///
-  /// One that would last longer than `validity` from now on is replaced too: its user has shortened
-  /// the validity, or it was made by a clock that was ahead.
+  /// A certificate that would last longer than `validity` from now is also renewed: either the
+  /// validity was shortened, or the issuer's clock was ahead.
   public func isDue(at now: WallTime, validity: Duration) -> Bool {
     now >= renewalTime
       || end.milliseconds - now.milliseconds > (validity + Self.clockTolerance).milliseconds
   }
 
-  /// Tells whether the certificate was made at a time that has not come yet.
+  /// Returns whether the certificate was issued in the future.
   public func startsInFuture(at now: WallTime) -> Bool {
     start.milliseconds - now.milliseconds > Self.clockTolerance.milliseconds
   }
@@ -33,10 +33,10 @@ public struct CertificateLifetime: Hashable, Sendable {
     start.milliseconds - 3_600_000 <= now.milliseconds && now < end
   }
 
-  /// Tells whether the renewal should have happened long ago, so that something hinders it.
+  /// Returns whether the renewal is long overdue, which indicates that it is failing.
   public func isOverdue(at now: WallTime) -> Bool { now >= time(atTwelfths: 10) }
 
-  /// A clock may be set back by this much without any consequence.
+  /// The clock may be set back by this much without any effect.
   private static let clockTolerance = Duration.seconds(60)
 
   func time(atTwelfths twelfths: Int64) -> WallTime {

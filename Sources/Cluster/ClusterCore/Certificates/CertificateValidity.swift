@@ -1,4 +1,4 @@
-/// How long a cluster's new certificates last.
+/// The validity periods of a cluster's new certificates.
 public struct CertificateValidity: Hashable, Sendable {
   public var leafValidity = Self.day * 365
   public var caValidity = Self.day * 3650
@@ -11,8 +11,8 @@ public struct CertificateValidity: Hashable, Sendable {
   public var validationError: String? {
     if leafValidity < .seconds(10) { return "certificate validity must be at least 10s" }
     if caValidity > Self.day * 36_500 { return "CA validity must be at most 100 years" }
-    // A successor is known for one leaf's validity, from 8 to 11 twelfths of its predecessor's
-    // life.
+    // A new CA must be trusted for one leaf validity period, between 8/12 and 11/12 of the old CA's
+    // lifetime.
     if caValidity < leafValidity * 4 {
       return
         "CA validity must be at least four times the certificate validity, to allow CA rotation"

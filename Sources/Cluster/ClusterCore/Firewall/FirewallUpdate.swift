@@ -1,4 +1,4 @@
-/// The change that gives one firewall table exactly the rules that the cluster needs there.
+/// The change that makes one firewall table contain exactly the rules that the cluster needs.
 public struct FirewallUpdate: Sendable {
   /// The name by which users know the firewall.
   public let firewall: String

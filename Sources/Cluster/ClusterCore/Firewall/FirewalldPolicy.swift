@@ -35,7 +35,7 @@ public enum FirewalldPolicy: String, CaseIterable, Sendable {
   /// The chain in firewalld's table that has the policy's rules.
   public var chain: String { "filter_\(self == .input ? "IN" : "FWD")_policy_\(rawValue)_allow" }
 
-  /// Plans the change from each policy's present rich rules and the output of `--get-active-zones`.
+  /// Plans the change from each policy's current rich rules and the output of `--get-active-zones`.
   /// Each line of the script has two arguments of `firewall-cmd`.
   public static func update(
     from existing: [FirewalldPolicy: [String]], activeZones: String, to desired: [FirewallRule]
@@ -55,7 +55,7 @@ public enum FirewalldPolicy: String, CaseIterable, Sendable {
         of: "rich-rule", in: "--policy=" + policy.rawValue, from: Set(existing[policy] ?? []),
         to: Set(policyRules.flatMap(richRules)))
     }
-    // A source belongs to one zone only, and an administrator's choice stays.
+    // A source can belong to only one zone, and an administrator's assignment is preserved.
     let zones = settings(activeZones)
     let old = Set(zones.compactMap { $0.removingPrefix("\(zone): sources: ").map { String($0) } })
     let new = desired.filter { $0.chain == .input }.flatMap(\.interfaceSources).map(\.description)

@@ -94,7 +94,7 @@ extension ClusterHealth {
       let since = scheduledBackups.map(\.since).min()
     else { return failures }
     let missing = age(of: max(lastBackup?.success.time ?? since, since))
-    // A host that has just started needs time to make up for a missed backup.
+    // A host that has just started needs time to catch up on a missed backup.
     let uptime = snapshot.hosts.filter { host in scheduledBackups.contains { $0.host == host.name }
     }
     .compactMap { $0.report?.uptimeSeconds }.max()

@@ -1,7 +1,7 @@
 import Base
 
 extension ClusterHealth {
-  /// The findings that keep traffic from reaching pods.
+  /// The findings that prevent traffic from reaching pods.
   private static let trafficFindingIDs: Set<HealthFinding.ID> = [
     .podNetworkDown, .servicesDown, .clusterDNSDown,
   ]

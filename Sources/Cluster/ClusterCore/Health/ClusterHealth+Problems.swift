@@ -49,8 +49,8 @@ extension ClusterHealth {
       (isAboutComponent && !isCheck ? source + ": " : "") + problem.message, fix: problem.fix)
   }
 
-  /// A failed connection to another host means nothing if that host has no test pods, as with an
-  /// earlier release, or if it has only just started.
+  /// Returns whether a report is still relevant. A failed connection to another host is ignored if
+  /// that host has no test pods, as with an earlier release, or has only just started.
   private func isCurrent(_ report: Report) -> Bool {
     guard [.peerNetwork, .peerIngress].contains(report.problem.kind) else { return true }
     guard let peer = host(ofNode: report.problem.subject) else { return false }

@@ -17,8 +17,8 @@ public struct ClusterHealth: Sendable {
       snapshot.hosts[index].nodes = snapshot.hosts[index].report?.nodes ?? []
     }
     self.snapshot = snapshot
-    // A member that only the local host cannot reach is described by the report of its own host.
-    // So is a slow one, because an overloaded host waits longer for its member.
+    // If only the local host cannot reach a member, use the report of the member's host. The same
+    // applies to a slow member, because an overloaded host waits longer for it.
     let members = snapshot.members.map { member in
       let report = snapshot.hosts.first { $0.name == member.host }?.report
       guard member.failure != nil || !member.servesReads && report?.isOverloaded == true,
@@ -56,7 +56,7 @@ public struct ClusterHealth: Sendable {
       hostFindings + memberFindings + quorumFindings + store.alarms + store.quota + versionFindings
         + apiAddressFindings + backupFindings + sidecarFindings + addOnFindings + problemFindings
         + untestedNetworkFindings)
-    // What a stopped, removed host observes says nothing about the cluster.
+    // The other observations of a stopped, removed host do not reflect the cluster's state.
     if let local, local.report?.registration == .removed, local.report?.uptimeSeconds == nil {
       allFindings = allFindings.filter { $0.id == .hostRemoved && $0.host == local.name }
     }
@@ -77,7 +77,7 @@ public struct ClusterHealth: Sendable {
   var local: ObservedHost? { snapshot.hosts.first }
   var isSingleHost: Bool { snapshot.hosts.count == 1 && !snapshot.omitsOtherHosts }
 
-  /// The correct time, as far as the hosts' clocks show it.
+  /// The best estimate of the current time, from the hosts' clocks.
   var now: WallTime {
     WallTime(milliseconds: (local?.report?.time.milliseconds ?? 0) + medianClockOffset * 1000)
   }
@@ -214,7 +214,7 @@ public struct ClusterHealth: Sendable {
       ]
     }
     guard !api.responds else { return [] }
-    // A host that has lost its own address cannot tell whether this one works.
+    // A host that has lost its own address cannot check the virtual IP.
     if local?.report?.hasAddress == false { return [] }
     return [
       HealthFinding(

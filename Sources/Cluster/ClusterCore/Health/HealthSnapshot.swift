@@ -1,6 +1,6 @@
 public import Base
 
-/// Everything that one host observed of its cluster. `ClusterHealth` evaluates it.
+/// The state of a cluster as observed from one host. `ClusterHealth` evaluates it.
 public struct HealthSnapshot: Sendable {
   /// The local host comes first.
   public var hosts: [ObservedHost]
@@ -79,7 +79,8 @@ public struct ObservedHost: Sendable {
   public var response: Response
   /// The host's nodes, as read from the store. Nodes that could not be read are omitted.
   public var nodes: [NodeHealth] = []
-  /// By how much the host's clock is at least ahead of the local clock; negative if it is behind.
+  /// The minimum amount by which the host's clock is ahead of the local clock; negative if it is
+  /// behind.
   public var clockOffsetSeconds: Int64 = 0
   /// Whether the host has a store or control plane role and has not finished joining.
   public var isJoining = false

@@ -54,13 +54,14 @@ struct HostCheck {
       + (onHost.isEmpty ? "" : " there")
   }
 
-  // MARK: - The host as a whole
+  // MARK: - Host checks
 
   /// Evaluates a host whose agent did not report, from its store member and its node's heartbeat.
   private var findingWithoutReport: HealthFinding {
     let member = cluster.store.members.first { $0.host == host.name }
     let heartbeat = host.nodes.first.map { $0.hasHeartbeat && !$0.isShuttingDown }
-    // A heartbeat outlasts its host by some seconds, so the member's state counts more.
+    // A heartbeat remains for a few seconds after its host fails, so the member's state takes
+    // precedence.
     let isAlive = member.map { $0.failure == nil } ?? heartbeat
     let isControlPlane = host.roles.contains(.controlPlane)
     let title = "\(host.name) (\(host.address))"

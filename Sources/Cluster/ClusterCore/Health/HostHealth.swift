@@ -1,6 +1,6 @@
 public import Base
 
-/// One host's observations of itself. The host agent serves them to the other hosts.
+/// The health that a host observes locally. The host agent serves it to the other hosts.
 public struct HostHealth: Hashable, Sendable {
   public var version: String
   /// The host's clock at the end of the observation.
@@ -142,7 +142,7 @@ public struct MemberHealth: Hashable, Sendable {
   /// The `errors` of the status response. An alarm has the form "memberID:7 alarm:NOSPACE ".
   public var errors: [String] = []
 
-  /// The failure of a member that has accepted the connection.
+  /// The failure of a member that accepted the connection but did not respond in time.
   public static let slowResponse = "request timed out"
 
   public init(name: String, host: String, url: String) {

@@ -32,7 +32,7 @@ public struct StoreHealth: Sendable {
 
   var voterCount: Int { members.count(where: \.isVoter) }
   var healthyVoterCount: Int { members.count { $0.isVoter && $0.servesReads } }
-  /// A leader that was cut off still claims leadership for a moment, but serves no reads.
+  /// The leader. A partitioned leader briefly still claims leadership, so it must also serve reads.
   var leader: MemberHealth? { members.first { $0.isLeader && $0.servesReads } }
   var largest: MemberHealth? {
     members.filter { $0.failure == nil }.max { Self.percent($0) < Self.percent($1) }

@@ -1,18 +1,19 @@
 public import Base
 
-/// Decides whether this control host holds the API's address. It follows VRRP (RFC 9568): the
-/// holder keeps claiming the address, and another host takes it when the claims stay out.
+/// Decides whether this control plane host holds the API virtual IP. It follows VRRP (RFC 9568):
+/// the holder keeps claiming the address, and another host takes over when the claims stop.
 ///
-/// It does without the store, whose own election would have to end before this one could begin. Two
-/// holders do no harm to the data, since all API servers are alike.
+/// It does not use the store, because it would have to wait for the store's own election. Two
+/// holders cannot corrupt data, because all API servers are equivalent.
 ///
-/// Missing claims do not tell a failed holder from a network partition, but ARP does. While another
-/// host responds to ARP for the address, only a host that has just reached a quorum may hold it.
+/// Missing claims do not distinguish a failed holder from a network partition, but ARP does. While
+/// another host responds to ARP for the address, only a host that has just reached a quorum may
+/// hold it.
 public struct AddressElection: Sendable {
-  /// The holder sends this to all other control hosts at each tick.
+  /// The message that the holder sends to all other control plane hosts on each tick.
   public struct Claim: Hashable, Sendable {
     public let holder: IPv4Address
-    /// Its API server answers.
+    /// Whether the holder's API server is ready.
     public let isReady: Bool
 
     public init(holder: IPv4Address, isReady: Bool) {
@@ -23,9 +24,9 @@ public struct AddressElection: Sendable {
 
   /// The time between two ticks.
   public static let interval = Duration.milliseconds(200)
-  /// Three claims in a row may be lost.
+  /// The time without claims before a takeover. It tolerates three consecutive lost claims.
   private static let claimTimeout = Duration.milliseconds(900)
-  /// An API server gets this long to start again before its host loses the address.
+  /// The time that an API server has to restart before its host loses the address.
   private static let unreadyDelay = Duration.seconds(2)
 
   /// ARP probes begin after two missing claims, so their result is known before `claimTimeout`.
@@ -42,19 +43,22 @@ public struct AddressElection: Sendable {
   private var lastClaim: Instant
   private var lastReadyClaim: Instant
   private var lastTick: Instant
-  /// The first ARP packet in which another host used the address, and the probes since its latest.
+  /// The time of the first ARP packet in which another host used the address, and the number of
+  /// probes since the latest one.
   private var conflict: (since: Instant, probes: Int)?
   /// The latest successful store check.
   private var quorum: (begun: Instant, ended: Instant)?
 
-  /// `isHolder` says that the host has the address already, from an earlier life of this process.
+  /// `isHolder` indicates that the host already has the address, from before this process
+  /// restarted.
   public init(localAddress: IPv4Address, isHolder: Bool, now: Instant) {
     self.localAddress = localAddress
     self.isHolder = isHolder
     (lastClaim, lastReadyClaim, lastTick) = (now, now, now)
   }
 
-  /// Of two holders the ready one stays, or else the one with the lower address.
+  /// Handles another host's claim. If both hosts hold the address, the ready one keeps it, or else
+  /// the one with the lower address.
   public mutating func receive(_ claim: Claim, now: Instant) {
     guard claim.holder != localAddress else { return }
     lastClaim = now
@@ -80,8 +84,8 @@ public struct AddressElection: Sendable {
   /// Records that this host's API server has completed a linearizable read.
   public mutating func confirmQuorum(startedAt: Instant, now: Instant) { quorum = (startedAt, now) }
 
-  /// Returns the claim to send, if this host holds the address. Hosts wait in the order of their
-  /// addresses, so that one takes it and the others hear of that in time.
+  /// Returns the claim to send, if this host holds the address. Takeover delays increase with the
+  /// host's address, so that one host takes over and the others receive its claim in time.
   public mutating func tick(isReady: Bool, others: [IPv4Address], now: Instant) -> Claim? {
     self.isReady = isReady
     // A host that was stalled may have unread claims.

@@ -1,18 +1,20 @@
 public import Base
 public import JSON
 
-/// One host of a cluster that has several, as the store has it under `/cluster/hosts/`.
+/// One host of a multi-host cluster, as stored under `/cluster/hosts/`.
 public struct Host: Hashable, Sendable {
-  /// It is also the name of the host's node.
+  /// The host's name, which is also the name of its Node.
   public let name: String
-  /// The other hosts reach it there.
+  /// The address at which other hosts reach it.
   public var address: IPv4Address
   public var roles: HostRoles
-  /// Each joining gives a new one, so an earlier host of the same name cannot pass for this one.
+  /// A unique ID for each join, so that an earlier host with the same name cannot impersonate this
+  /// one.
   public var uid = ""
-  /// The host's pods have this /24 of the cluster's range, counted from 0.
+  /// The zero-based index of the host's /24 within the cluster's pod range.
   public var podRangeIndex = 0
-  /// Its servers have been ready once. Until then other hosts do not call them.
+  /// Whether the host's servers have been ready at least once. Other hosts do not use them before
+  /// that.
   public var isServing = false
   /// Increases with each change of the address or the roles.
   public var generation: Int64 = 0
@@ -22,9 +24,9 @@ public struct Host: Hashable, Sendable {
   /// The number of hexadecimal digits in a new uid. Releases that did not record removals used 16.
   public static let uidLength = 32
 
-  /// A certificate's CN holds 64 characters, and `system:node:` stands before the name.
+  /// A certificate's CN holds 64 characters, and `system:node:` precedes the name.
   private static let nameLengthMax = 52
-  /// Processes, and the certificates of servers and of their clients, have these names.
+  /// Names that are already used by processes, or by server and client certificates.
   private static let reservedNames: Set = [
     "apiserver-1", "controller-manager", "controller-manager-1", "host", "keeper", "kube-apiserver",
     "kube-apiserver-kubelet-client", "kubernetes", "kubernetes-admin", "localhost", "root",
@@ -55,7 +57,7 @@ public struct Host: Hashable, Sendable {
     return isUnicast ? nil : "other hosts cannot reach the address \(address)"
   }
 
-  /// Fails if the value is not one that `json` gives.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let name = json?["name"]?.string,
       let address = json?["address"]?.string.flatMap({ IPv4Address($0) }),

@@ -1,7 +1,7 @@
 import Base
 public import JSON
 
-/// What a host agent has recorded in the store about its host. Earlier releases record nothing.
+/// The status that a host agent records in the store for its host. Earlier releases record nothing.
 public struct HostAgentReport: Hashable, Sendable {
   public var version: String
   /// Whether all client certificates of the host contain its uid.
@@ -25,8 +25,8 @@ public struct HostAgentReport: Hashable, Sendable {
     self.version = version
   }
 
-  /// Fails if the value is not one that `json` gives. A node writes the strings, and a terminal
-  /// shows them, so they are reduced to printable characters.
+  /// Decodes the format of `json`, and fails if it is malformed. Strings are reduced to printable
+  /// characters, because a node writes them and a terminal shows them.
   public init?(_ json: JSONValue?) {
     guard let version = json?["version"]?.string,
       let state = json?["state"]?.string.flatMap(State.init(rawValue:))

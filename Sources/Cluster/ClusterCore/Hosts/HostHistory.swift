@@ -8,7 +8,7 @@ public struct HostHistory: Hashable, Sendable {
   /// The hosts that were seen in the host list and are not known to be removed, by uid.
   private var seen: [String: Host] = [:]
   public private(set) var removed: Set<String> = []
-  /// By uid. A host that an earlier release has removed may have none.
+  /// The revocations by uid. A host that an earlier release removed may have none.
   public private(set) var revocations: [String: HostRevocation] = [:]
 
   public enum Registration: Hashable, Sendable {
@@ -16,7 +16,8 @@ public struct HostHistory: Hashable, Sendable {
     case removed
     /// The store has lost the host's record, and the host may register again.
     case missing
-    /// The store has lost the record, and has given its name, address or pod range to this host.
+    /// The store has lost the record, and has assigned its name, address or pod range to the given
+    /// host.
     case conflicting(Host)
   }
 
@@ -44,7 +45,7 @@ public struct HostHistory: Hashable, Sendable {
     for uid in removed { seen[uid] = nil }
   }
 
-  /// Forgets a removal. If the store has a record of it, the host agent adds it again.
+  /// Deletes the record of a removal. If the store still has it, the host agent adds it again.
   public mutating func forgetRemoval(of uid: String) { removed.remove(uid) }
 
   /// Adds the store's revocations. They extend to the CNs that all servers share as soon as no

@@ -1,11 +1,11 @@
 public import Base
 public import JSON
 
-/// The hosts of a cluster, in the order of their names. It decides who may come and who may go.
+/// The hosts of a cluster, sorted by name. It validates joins and removals.
 public struct HostList: Hashable, Sendable {
   public let hosts: [Host]
 
-  /// Says why the host list stays as it is, in words for the person who asked.
+  /// The reason why a change to the host list is rejected, as a message for the user.
   public struct Rejection: Error, Hashable, Sendable, CustomStringConvertible {
     public let message: String
     public var description: String { message }
@@ -19,7 +19,7 @@ public struct HostList: Hashable, Sendable {
     self.hosts = hosts.sorted { $0.name < $1.name }
   }
 
-  /// Fails if the value is not one that `json` gives.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let values = json?.array else { return nil }
     self.init(values.compactMap { Host($0) })
@@ -33,15 +33,15 @@ public struct HostList: Hashable, Sendable {
   /// Returns true if the list has a record with the host's name and uid.
   public func contains(_ host: Host) -> Bool { self[host.name]?.uid == host.uid }
 
-  /// The part of it that every host keeps a copy of.
+  /// The serving store and control plane hosts. Every host saves a copy of this list.
   public var servers: HostList { HostList(hosts.filter { $0.roles.isServer && $0.isServing }) }
 
-  /// Lists the hosts that have a role, without the one of that name.
+  /// Returns the hosts that have a role, except the named one.
   public func hosts(with role: HostRoles, excluding name: String) -> [Host] {
     hosts.filter { $0.roles.contains(role) && $0.name != name }
   }
 
-  /// Returns the record of a host that asks to join. `hasNode` is true if a Node has its name.
+  /// Returns the record for a joining host. `hasNode` is true if a Node with its name exists.
   ///
   /// A name that is in use needs a token that replaces it, or the same `uid`, which shows that the
   /// host is repeating an interrupted join.
@@ -99,8 +99,8 @@ public struct HostList: Hashable, Sendable {
     return host
   }
 
-  /// Returns the host whose removal or replacement turned this list into `next`. Any other change,
-  /// such as an accidental deletion of all keys, gives nil, so that a restore can undo it.
+  /// Returns the host whose removal or replacement turned this list into `next`. Returns nil for
+  /// any other change, such as an accidental deletion of all keys, so that a restore can undo it.
   public func host(removedIn next: HostList) -> Host? {
     let remaining = Set(next.hosts.map(\.uid))
     let removed = hosts.filter { !remaining.contains($0.uid) }

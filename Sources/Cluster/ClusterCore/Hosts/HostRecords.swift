@@ -5,9 +5,9 @@ public struct HostRecords: Hashable, Sendable {
   private var hosts: [String: Host] = [:]
   /// The uids that have a tombstone, and whether that contains a revocation.
   private var tombstones: [String: Bool] = [:]
-  /// By uid.
+  /// The revocations by host uid.
   public private(set) var revocations: [String: HostRevocation] = [:]
-  /// By uid.
+  /// The host agents' reports by host uid.
   public private(set) var reports: [String: HostAgentReport] = [:]
   /// The uids of hosts that have a tombstone, or whose record was seen to be deleted or replaced.
   /// Older releases write no tombstones.

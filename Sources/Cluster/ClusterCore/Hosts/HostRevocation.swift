@@ -1,8 +1,8 @@
 public import Base
 public import JSON
 
-/// The facts about a removed host that are needed to reject certificates without a host's uid.
-/// Earlier releases issued such certificates, so only their CN and their age identify them.
+/// The data about a removed host that is needed to reject certificates without a host uid. Earlier
+/// releases issued such certificates, so only their CN and their age identify them.
 public struct HostRevocation: Hashable, Sendable {
   public let name: String
   public let roles: HostRoles
@@ -16,7 +16,7 @@ public struct HostRevocation: Hashable, Sendable {
     (name, roles, self.time) = (host.name, host.roles, time)
   }
 
-  /// Fails if the value is not one that `json` gives.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let name = json?["name"]?.string, let time = json?["timeMilliseconds"]?.int64, time >= 0,
       let roles = json?["roles"]?.string.flatMap({ HostRoles($0) })

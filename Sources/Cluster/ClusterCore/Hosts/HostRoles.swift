@@ -6,15 +6,15 @@ public struct HostRoles: OptionSet, Hashable, Sendable, LosslessStringConvertibl
     self.rawValue = rawValue
   }
 
-  /// It runs a member of the store.
+  /// The host runs a store member.
   public static let store = HostRoles(rawValue: 1)
-  /// It runs an API server, a controller manager and a scheduler, and has the keys of the CAs.
+  /// The host runs an API server, a controller manager and a scheduler, and has the CA keys.
   public static let controlPlane = HostRoles(rawValue: 2)
-  /// It runs pods.
+  /// The host runs pods.
   public static let node = HostRoles(rawValue: 4)
   public static let all: HostRoles = [.store, .controlPlane, .node]
 
-  /// Says what `init?(_:)` takes.
+  /// The error message that describes the valid values.
   public static let invalidValueMessage =
     "expected \"all\", or a comma-separated list of store, control-plane and node"
 
@@ -22,7 +22,7 @@ public struct HostRoles: OptionSet, Hashable, Sendable, LosslessStringConvertibl
     ("store", .store), ("control-plane", .controlPlane), ("node", .node),
   ]
 
-  /// Reads `all`, or one or more names with commas between them.
+  /// Parses `all`, or a comma-separated list of role names.
   public init?(_ text: String) {
     self = []
     for word in text.split(whereSeparator: { $0 == "," || $0 == " " }) {
@@ -37,6 +37,6 @@ public struct HostRoles: OptionSet, Hashable, Sendable, LosslessStringConvertibl
     Self.names.filter { contains($0.role) }.map(\.name).joined(separator: ",")
   }
 
-  /// Other hosts have to know where such a host is.
+  /// Whether the host has the store or control plane role, so that other hosts need its address.
   public var isServer: Bool { !isDisjoint(with: [.store, .controlPlane]) }
 }

@@ -1,16 +1,17 @@
 public import Base
 public import JSON
 
-/// The word with which a host joins, `ID.SECRET.PIN` in hexadecimal digits. By the secret the
-/// cluster knows the host, and by the pin the host knows the cluster.
+/// The token with which a host joins: `ID.SECRET.PIN` in hexadecimal. The secret authenticates the
+/// host to the cluster, and the pin authenticates the cluster to the host.
 public struct JoinToken: Hashable, Sendable, LosslessStringConvertible {
-  /// It names the token, and is no secret.
+  /// The token's ID, which is not secret.
   public let id: String
   public let secret: String
-  /// The first 128 bits of the SHA-256 of the CA that vouches for the registrars.
+  /// The first 128 bits of the SHA-256 fingerprint of the CA that signs the bootstrap servers'
+  /// certificates.
   public let pin: String
 
-  /// A new token takes this many random bytes.
+  /// The number of random bytes in a new token.
   public static let randomByteCount = 13
   private static let lengths = (id: 6, secret: 20, pin: 32)
 
@@ -23,7 +24,7 @@ public struct JoinToken: Hashable, Sendable, LosslessStringConvertible {
     pin = String(fingerprint.prefix(Self.lengths.pin))
   }
 
-  /// Reads a token as people paste it, with spaces or line ends around or within it.
+  /// Parses a token, ignoring any spaces or line breaks from pasting.
   public init?(_ text: String) {
     let parts = text.lowercased().filter { !$0.isWhitespace }
       .split(byte: ".", omittingEmptySubsequences: false).map(String.init)
@@ -38,18 +39,19 @@ public struct JoinToken: Hashable, Sendable, LosslessStringConvertible {
   public func matchesPin(fingerprint: String) -> Bool { fingerprint.hasPrefix(pin) }
 }
 
-/// What the store keeps of a token. Whoever reads it cannot join by it.
+/// The store's record of a join token. It has only a hash of the secret, so it cannot be used to
+/// join.
 public struct JoinGrant: Hashable, Sendable {
   /// The SHA-256 of the secret.
   private let digest: String
-  /// A host may ask for any of these.
+  /// The roles that a joining host may request.
   public let roles: HostRoles
   public let expiry: WallTime
   /// The host that the token replaces. Such a token admits no other name.
   public var replaced: ReplacedHost?
 
-  /// A host at the time when its replacement was allowed. The replacement gets another uid, so the
-  /// token cannot replace it in turn.
+  /// The identity of a host at the time when its replacement was allowed. The replacement gets a
+  /// new uid, so the token cannot be used again.
   public struct ReplacedHost: Hashable, Sendable {
     public let name: String
     /// Nil if no host had the name.
@@ -82,7 +84,7 @@ public struct JoinGrant: Hashable, Sendable {
       + "run 'keelson token create --roles \(requestedRoles)' on a control plane host"
   }
 
-  /// Fails if the value is not one that `json` gives.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let digest = json?["digest"]?.string, let expiry = json?["endMilliseconds"]?.int64,
       let roles = json?["roles"]?.string.flatMap({ HostRoles($0) })

@@ -5,11 +5,11 @@ public import Base
 /// The standby is the first live host by name. Two standbys only send duplicate notifications, so
 /// no lock is needed.
 public struct StandbyDecision: Sendable {
-  /// Whether this host should be the standby, and since when that has been so.
+  /// Whether this host should be the standby, and since when.
   private var state: (isWanted: Bool, since: Instant)?
 
   public enum Step: Equatable, Sendable {
-    /// It is repeated while the standby is wanted.
+    /// Repeated for as long as the standby is needed.
     case start
     case stop
     /// This host has become the owner.
@@ -17,7 +17,7 @@ public struct StandbyDecision: Sendable {
   }
 
   private static let startDelay = Duration.seconds(20)
-  /// The standby must still send that the alerts about the owner are resolved.
+  /// The delay lets the standby send the resolved notifications for the alerts about the owner.
   private static let stopDelay = Duration.seconds(60)
 
   public init() {}

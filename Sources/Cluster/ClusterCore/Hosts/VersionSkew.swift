@@ -1,13 +1,13 @@
 import Base
 
-/// Says which versions of Keelson work together. A version is `MAJOR.MINOR.PATCH`, and patches do
-/// not count.
+/// The version skew policy. A version is `MAJOR.MINOR.PATCH`, and the patch number is ignored.
 public enum VersionSkew {
   /// A node may be this many minor versions older than the control plane.
   private static let nodeSkewMax = 2
 
-  /// Says why a host of that version cannot work with a control plane of this one; nil if it can.
-  /// Servers are upgraded one after another, so they may be one version apart either way.
+  /// Returns why a host of that version cannot work with the control plane, or nil if it can.
+  /// Servers are upgraded one at a time, so they may differ by one minor version in either
+  /// direction.
   public static func violation(
     to version: String, roles: HostRoles, controlPlane: String
   ) -> String? {

@@ -6,15 +6,15 @@ public struct JoinRequest: Hashable, Sendable {
   public var podRange: IPv4Range
   public var apiAddress: IPv4Address?
   public var replaced: JoinGrant.ReplacedHost?
-  /// Whether a Node has the applicant's name.
+  /// Whether a Node has the joining host's name.
   public var hasNode = false
 
   public init(joiningHost: Host, podRange: IPv4Range) {
     (self.joiningHost, self.podRange) = (joiningHost, podRange)
   }
 
-  /// Returns the record to store. `digest` hashes a text with the applicant's secret, so every host
-  /// can read the uid, but only the applicant can repeat its join.
+  /// Returns the record to store. `digest` hashes a string with the joining host's secret, so every
+  /// host can read the uid, but only that host can repeat its join.
   public func record(in list: HostList, history: HostHistory, digest: (String) -> String)
     throws(HostList.Rejection) -> Host
   {
@@ -53,8 +53,8 @@ public struct HostCertificate: Hashable, Sendable {
     return host
   }
 
-  /// Returns the record for a renewal while the store is down, which may be waiting for this very
-  /// host's member. That member can have a vote before its host is in `servers`.
+  /// Returns the record for a renewal while the store is down, because the store may be waiting for
+  /// this host's member. That member can be a voter before its host is in `servers`.
   public func server(in servers: HostList, history: HostHistory) throws(HostList.Rejection) -> Host?
   {
     let known = history.includingMissing(servers)

@@ -12,7 +12,7 @@ public struct HostAgentPlan: Hashable, Sendable {
   public enum Step: Hashable, Sendable {
     /// Saves the history, and the deny lists that follow from it.
     case saveHistory(HostHistory)
-    /// The change that this step makes to the store causes the next plan.
+    /// This step changes the store, which triggers the next plan.
     case register(RegistrationPlan.Step)
     case saveCAs
     /// Stores this host's CAs if they are still later than the store's.
@@ -20,7 +20,7 @@ public struct HostAgentPlan: Hashable, Sendable {
     case saveServers(HostList)
     /// Passes the records to the jobs that apply the settings and rotate the CAs.
     case publishRecords
-    /// Commits the writes unless the records have changed, which causes the next plan.
+    /// Commits the writes unless the records have changed. The commit triggers the next plan.
     case repeatRemoval([HostRecords.Write])
   }
 

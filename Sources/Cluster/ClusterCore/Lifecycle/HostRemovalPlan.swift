@@ -15,13 +15,14 @@ public enum HostRemovalPlan {
     case stopComponents
     /// Applies `storeSteps` with this host's own credentials.
     case remove(Host)
-    /// Has a control plane host apply `storeSteps`.
+    /// Requests that a control plane host apply `storeSteps`.
     case requestRemoval(Host)
     case stopStore
     case deleteFiles
   }
 
-  /// The record goes last, because only a listed host can be removed again after an interruption.
+  /// The record is deleted last, because only a listed host can be removed again after an
+  /// interruption.
   public static func storeSteps(bug: LifecycleBug? = nil) -> [StoreStep] {
     bug.is(.removalDeletesRecordFirst)
       ? [.deleteRecords, .removeMember] : [.removeMember, .deleteRecords]
@@ -44,7 +45,7 @@ public enum HostRemovalPlan {
     list.contains(localHost) ? try removable(localHost.name, in: list) : nil
   }
 
-  /// `record` is nil if the cluster is not told of the reset.
+  /// `record` is nil if the cluster is not notified of the reset.
   public static func resetSteps(of localHost: Host?, record: Host?) -> [ResetStep] {
     let removal: ResetStep? = record.map {
       localHost?.roles.isServer == true ? .remove($0) : .requestRemoval($0)

@@ -31,15 +31,15 @@ public struct MemberPlan: Hashable, Sendable {
     members.first { $0.name == name } ?? members.first { $0.peerURLs.contains(peerURL) }
   }
 
-  /// The steps for a host without data. A member that has lost its data is replaced, because it no
-  /// longer knows its votes.
+  /// The steps for a host without data. A member that has lost its data is replaced, because it has
+  /// lost its Raft votes.
   public var additionSteps: [Step] {
     guard let entry else { return [.add(peerURL: peerURL)] }
     return entry.name.isEmpty ? [] : [.remove(id: entry.id), .add(peerURL: peerURL)]
   }
 
-  /// The check for a host with data. Two members that the store does not list could form a quorum,
-  /// and continue the cluster from before a restore.
+  /// Throws if the store does not list the member of a host that has data. Two unlisted members
+  /// could form a quorum, and continue the cluster from before a restore.
   public func requireListed(servers: [Host]) throws(LifecycleError) {
     if entry == nil { throw .memberOutdated(name, server: servers.first?.address) }
   }

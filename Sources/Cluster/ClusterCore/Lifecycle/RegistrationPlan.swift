@@ -44,7 +44,8 @@ public struct RegistrationPlan: Hashable, Sendable {
     }
   }
 
-  /// The step for the host agent. It leaves a record alone that a running command may be changing.
+  /// The step for the host agent. It does not touch a record that a running command may be
+  /// changing.
   public var stepWhileRunning: Step? {
     if let registration { return registration }
     if let mismatch { return mismatch == .recordOutdated ? update : nil }
@@ -61,7 +62,7 @@ public struct RegistrationPlan: Hashable, Sendable {
     return update
   }
 
-  /// Returns the record that tells the other hosts to use a host's servers.
+  /// Returns the record that makes the other hosts use a host's servers.
   public static func announcement(of host: Host, in list: HostList) throws(LifecycleError) -> Host {
     guard list.hosts.isEmpty || list.contains(host) else { throw .hostRemoved(host.name) }
     var serving = host

@@ -16,7 +16,7 @@ public struct RotationPlan: Hashable, Sendable {
   /// The names of the other hosts that report which CAs they use.
   public struct Hosts: Hashable, Sendable {
     public private(set) var all: [String] = []
-    /// Those that do not use the store's current CAs.
+    /// The hosts that do not use the store's current CAs.
     public private(set) var pending: [String] = []
 
     public init() {}
@@ -83,7 +83,7 @@ public struct RotationPlan: Hashable, Sendable {
   {
     if rotation.step(at: now, under: validity) == .withdraw { return (.withdraw, now) }
     if pending.isEmpty {
-      // `replacementSteps` leaves a predecessor from a clock that was ahead.
+      // `replacementSteps` may leave a predecessor that was created while the clock was ahead.
       let index = rotation.predecessors.firstIndex { !$0.isValid(at: now) }
       if let index, rotation.signer.isValid(at: now) { return (.retire(index), now) }
       return rotation.next(under: validity)

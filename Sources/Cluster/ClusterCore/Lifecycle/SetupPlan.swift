@@ -7,7 +7,7 @@ import Base
 public struct SetupPlan: Hashable, Sendable {
   public var directory: String
   public var hasCluster = false
-  /// The host's name in its present cluster, if that is a multi-host cluster.
+  /// The host's name in its current cluster, if that is a multi-host cluster.
   public var existingHostName: String?
   /// Whether an interrupted join has left its secret.
   public var hasJoinSecret = false
@@ -24,7 +24,7 @@ public struct SetupPlan: Hashable, Sendable {
   public enum JoinStep: Hashable, Sendable {
     /// Saves the secret by which the cluster recognizes a repeated join.
     case createSecret
-    /// Has a control plane host write this host's record and sign its certificates.
+    /// Requests that a control plane host write this host's record and sign its certificates.
     case requestAdmission
     /// An earlier attempt may have left the CAs of another cluster.
     case deleteKeys

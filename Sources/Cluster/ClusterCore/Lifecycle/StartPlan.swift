@@ -80,7 +80,8 @@ public struct StartPlan: Hashable, Sendable {
     guard !servers.hosts(with: .store, excluding: host.name).isEmpty else {
       // The member would create an empty store, and the nodes would stop their pods.
       if needsData, servers.contains(host) { throw .memberDataMissing(directory: memberDirectory) }
-      // If the original has returned, a restored host must start to tell it of the restore.
+      // If the original has returned, a restored host must start so that it can notify the
+      // original.
       return hasMemberData && !hasReplacedServers ? [.checkAPIAddress] : []
     }
     return [.checkRegistration] + (needsData ? [.addMember] : [])

@@ -1,7 +1,7 @@
 import Base
 
-/// The steps that replace a host's processes while the cluster serves requests. They follow from
-/// the running processes, so the next upgrade completes one that was interrupted.
+/// The steps that replace a host's processes while the cluster serves requests. They are derived
+/// from the running processes, so the next upgrade completes an interrupted one.
 public struct UpgradePlan: Hashable, Sendable {
   /// In the order of the process table.
   public var components: [Component] = []
@@ -35,7 +35,7 @@ public struct UpgradePlan: Hashable, Sendable {
     /// Writes the process table of the version that is to run.
     case writeTable
     case replaceSupervisor
-    /// Replaces the API servers by ones that use every member except this one.
+    /// Replaces the API servers with processes that use every member except this one.
     case moveAPIServers(awayFrom: String)
     /// Replaces the process if it differs from the process table.
     case replace(String)

@@ -31,7 +31,8 @@ public struct NetworkChecks: Sendable {
     var reason: String
   }
 
-  /// A failure is a problem after both limits, so that restarts and lost packets are none.
+  /// A failure becomes a problem only after both limits, so that restarts and lost packets are
+  /// ignored.
   private static let (failuresMin, failureDurationMin) = (3, Duration.seconds(20))
 
   public init(node: String) {
@@ -53,7 +54,7 @@ public struct NetworkChecks: Sendable {
     return ring.prefix(2) + [stuck ?? rest[rotation]]
   }
 
-  /// Records a round. Each check has the reason for its failure, or nil.
+  /// Records a round. Each result is the reason for the failure, or nil on success.
   public mutating func record(_ results: [Check: String?], at now: Instant) {
     let earlier = exchange(&failures, with: [:])
     for (check, reason) in results {

@@ -1,28 +1,28 @@
 public import Base
 
-/// One subcommand: a role, a verb, or a table of further ones.
+/// A subcommand: a component to run, a verb, or a table of nested subcommands.
 public struct Command: Sendable {
   public let name: String
   public let aliases: [String]
-  /// `help` prints this one line in its list.
+  /// The one-line description that `help` prints.
   public let summary: String
   public let syntax: Syntax
-  /// Takes the arguments behind the name, and returns the exit code.
+  /// Runs the command with the arguments after its name, and returns the exit code.
   public let run: @Sendable ([String]) -> Int32
 
-  /// Says what may follow the command's name.
+  /// The arguments that may follow the command's name.
   public enum Syntax: Sendable {
     case verbs(CommandTable)
     /// The flags are declared on demand, since every start of the program lists all commands.
     case arguments(flags: @Sendable () -> FlagSet, Operands)
   }
 
-  /// Says what a command's operands name, so that a shell can complete them.
+  /// The kind of a command's operands, for shell completion.
   public enum Operands: Sendable {
     case none
     case words([String])
     case files
-    /// They are kinds and names, as kubectl takes them.
+    /// Resource kinds and names, as in kubectl.
     case objects
     case storeKeys
     case images
@@ -39,7 +39,7 @@ public struct Command: Sendable {
     self.run = { run(flags(), $0) }
   }
 
-  /// Makes a command of a table of further ones. `arrange` may reorder the arguments first.
+  /// Creates a command from a table of subcommands. `arrange` may reorder the arguments first.
   public init(
     _ table: CommandTable, name: String,
     arrange: @escaping @Sendable ([String]) -> [String] = { $0 }

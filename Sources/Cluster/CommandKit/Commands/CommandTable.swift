@@ -8,7 +8,7 @@ public struct CommandTable: Sendable {
   public let rows: [Command]
   /// The subcommand that runs if the arguments name none.
   let defaultVerb: String?
-  /// What to run instead of a command that users know from another tool, by that command's name.
+  /// The equivalent commands to suggest for the command names of other tools.
   let substitutes: [String: String]
 
   public init(
@@ -38,7 +38,7 @@ public struct CommandTable: Sendable {
     return find(topic)?.run(rest.dropFirst() + ["--help"]) ?? reject(topic)
   }
 
-  /// The rows without those whose name starts with two underscores, which only programs run.
+  /// The rows without the internal commands, whose names start with two underscores.
   public var visibleRows: [Command] { rows.filter { !$0.name.hasPrefix("__") } }
 
   public func find(_ name: String) -> Command? {

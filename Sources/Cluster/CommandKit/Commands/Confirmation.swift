@@ -1,7 +1,7 @@
 import Base
 import Linux
 
-/// Asks on the terminal whether to continue, and throws unless the user agrees. The arguments form
+/// Prompts for confirmation on the terminal, and throws unless the user agrees. The arguments form
 /// a sentence, such as "the restore" and "stops the pods".
 public func confirm(_ operation: String, which effect: String, flag: String = "--yes") throws {
   guard StandardStream.input.isTerminal else {

@@ -10,8 +10,8 @@ public func printOutput(_ text: String, terminator: String = "\n") {
 /// Prints a line of a container's log unchanged, with its colors, as kubectl does.
 public func printLogLine(_ line: String) { write(Bytes(line + "\n"), to: .output) }
 
-/// Spells out the control characters other than newline and tab, so that text from objects cannot
-/// control the reader's terminal. JSON stays valid: it can contain only those from U+007F on.
+/// Escapes control characters other than newline and tab, so that text from objects cannot control
+/// the reader's terminal. JSON stays valid, because it can contain only those from U+007F on.
 public func escaped(_ text: String) -> Bytes {
   let bytes = Bytes(text)
   func isControl(_ value: UInt32) -> Bool {
@@ -41,17 +41,17 @@ public func write(_ bytes: Bytes, to stream: StandardStream) {
   }
 }
 
-/// Ends the program because its output cannot be written. A reader that is gone, as behind
-/// `| head`, is no news, and gives the exit code `code`.
+/// Exits because the output cannot be written. A closed pipe, as with `| head`, is not reported and
+/// exits with `code`.
 public func exit(afterOutputError error: Errno, brokenPipeCode code: Int32) -> Never {
   guard error != .brokenPipe else { Machine.exit(code) }
   printError("Error: cannot write the output: \(error)")
   Machine.exit(max(code, 1))
 }
 
-/// Says on standard error what went wrong.
+/// Prints a message to standard error.
 public func printError(_ message: String) {
-  // If nobody reads this, the exit code still reports the failure.
+  // If the write fails, the exit code still reports the failure.
   try? StandardStream.error.write(escaped(message + "\n"))
 }
 

@@ -2,10 +2,10 @@ import Base
 public import EventLoop
 import Linux
 
-/// A command waits by its loop's own timers. `Task.sleep` would start Dispatch's threads, whose
+/// Waits that use the event loop's own timers. `Task.sleep` would start Dispatch's threads, whose
 /// timers never fire under faketime.
 extension EventLoop {
-  /// Waits until `condition` gives a value, and throws `failure` where it does not in time.
+  /// Polls until `condition` returns a value. Throws `failure` on timeout.
   @discardableResult
   public func pollUntil<Value>(
     within timeout: Duration, every interval: Duration = .milliseconds(25),

@@ -3,13 +3,13 @@ import Linux
 
 /// The arguments of this process, without the program's name.
 public enum ProcessArguments {
-  /// Swift finds them by way of the environment, and finds none where a preloaded library, such as
-  /// faketime's, has changed that before the program began.
+  /// The arguments as strings. Swift locates them through the environment, and finds none if a
+  /// preloaded library, such as faketime, changed it before startup.
   public static var texts: [String] {
     CommandLine.arguments.isEmpty ? bytes.map(\.text) : Array(CommandLine.arguments.dropFirst())
   }
 
-  /// Reads them byte for byte, as the kernel has them. A failure ends the program.
+  /// The raw arguments, as the kernel has them. Exits the program if they cannot be read.
   public static var bytes: [Bytes] {
     do {
       let line = try Files.read("/proc/self/cmdline").array

@@ -1,13 +1,13 @@
 import Base
 import Linux
 
-/// Prints each step of a longer command with the time at which it was done.
+/// Prints each completed step of a long-running command, with the elapsed time.
 public struct StepPrinter {
   private let startTime = Machine.now()
 
   public init() {}
 
-  /// Since the first step.
+  /// The time since the command started.
   public var elapsed: Duration { Machine.now() - startTime }
 
   public func done(_ step: String, _ detail: String) {
@@ -15,13 +15,13 @@ public struct StepPrinter {
     printOutput("\(formatSeconds(elapsed, width: 7)) s  \(step)\(padding)\(detail)")
   }
 
-  /// A heading between steps.
+  /// Prints a heading between steps.
   public func heading(_ text: String) {
     printOutput("\n\(text)")
   }
 }
 
-/// `1.25`, right-aligned.
+/// Formats a duration in seconds, such as `1.25`, right-aligned to `width`.
 public func formatSeconds(_ duration: Duration, width: Int = 0) -> String {
   let hundredths = (duration.milliseconds + 5) / 10
   let fraction = hundredths % 100
@@ -29,7 +29,7 @@ public func formatSeconds(_ duration: Duration, width: Int = 0) -> String {
   return String(repeating: " ", count: max(0, width - text.count)) + text
 }
 
-/// `12.3 MiB`.
+/// Formats a size, such as `12.3 MiB`.
 public func formatMebibytes(_ bytes: UInt64) -> String {
   let tenths = (bytes * 10 + (1 << 19)) >> 20
   return "\(tenths / 10).\(tenths % 10) MiB"

@@ -2,28 +2,28 @@ import Base
 public import Linux
 import NodeAgent
 
-/// The folder D of `keelson up`: everything that a cluster on this host keeps.
+/// The cluster directory (`--dir`), which holds all of a cluster's state on this host.
 ///
-///     cluster.json             what was asked for, and the ports that were free then
-///     servers.json             the hosts that serve, where the cluster has several
-///     certificate-roles.json   who may read and write which keys
-///     client.json              where the store is and with which certificate to ask it
-///     kubeconfig               where the API servers are, for kubectl, with its certificate in it
-///     pki/                     a CA for each door, and the certificates that they signed
+///     cluster.json             the requested settings and the assigned ports
+///     servers.json             the store and control plane hosts of a multi-host cluster
+///     certificate-roles.json   the access rules for store keys
+///     client.json              the store's endpoints and a client certificate
+///     kubeconfig               the API servers and a client certificate, for kubectl
+///     pki/                     a CA for each trust domain, and the certificates that they signed
 ///     store/<member>/          data of the members
-///     nodes/<node>/            the agents' pods, and the manifests of static ones
+///     nodes/<node>/            the agents' pods and static pod manifests
 ///     history/<API server>/    the cluster history
 ///     images/                  the images of all nodes
 ///     registries.yaml          mirrors and credentials of registries, if the user writes it
 ///     addons/<name>/           the settings and the data of an add-on
-///     run/                     processes.json, who runs, and the nodes' network namespaces
+///     run/                     processes.json, PID files, and the nodes' network namespaces
 ///     previous/                the program and the command lines before the last upgrade
 ///     logs/<process>.log
 public struct ClusterDirectory: Hashable, Sendable {
   public let path: String
 
-  /// However `path` is spelled, one folder gets one path: the names of its pods' control groups
-  /// follow from it, and `down` has to find those that `up` made.
+  /// Canonicalizes `path`, because the cgroup names of pods are derived from it, and `down` must
+  /// find the cgroups that `up` created.
   public init(_ path: String) throws(Errno) {
     self.path = try resolvedDirectory(path)
   }
@@ -39,7 +39,8 @@ public struct ClusterDirectory: Hashable, Sendable {
 
   public var clusterFile: String { path + "/cluster.json" }
   public var serversFile: String { path + "/servers.json" }
-  /// Marks a directory in which `reset` kept data, so that `reset --purge` deletes in no other.
+  /// Marks a directory in which `reset` retained data. `reset --purge` deletes data only in such a
+  /// directory.
   public var resetMarker: String { path + "/kept-by-reset" }
   public var previous: String { path + "/previous" }
   public var sharedCAsFile: String { pki + "/authorities.json" }
@@ -60,7 +61,7 @@ public struct ClusterDirectory: Hashable, Sendable {
   public var superviseLock: String { run + "/supervise.lock" }
   public var upLock: String { run + "/up.lock" }
   public var pkiLock: String { run + "/pki.lock" }
-  /// Names the keeper's process once it has read the roster.
+  /// The file that identifies the host agent's process once it has read the host list.
   public var hostAgentSession: String { run + "/keeper.session" }
   /// Exists once the store of a single-host cluster has had data.
   public var storeMarker: String { run + "/store-created" }
@@ -70,34 +71,35 @@ public struct ClusterDirectory: Hashable, Sendable {
 
   public func data(of member: String) -> String { "\(path)/store/\(member)" }
   public func node(_ name: String) -> String { "\(path)/nodes/\(name)" }
-  /// Names the agent's process while it has a session with the store.
+  /// The file that identifies the node agent's process while it has a session with the store.
   public func session(of node: String) -> String {
     self.node(node) + "/" + AgentConfiguration.sessionName
   }
   public func log(of process: String) -> String { "\(logs)/\(process).log" }
-  /// Who runs as this process: pid, start time and boot.
+  /// The PID file of a process, which holds its PID, start time and boot ID.
   public func pidFile(of process: String) -> String { "\(run)/\(process).pid" }
-  /// Names the process that is handing its sockets to this one.
+  /// The PID file of the old process that is handing its sockets over to this one.
   public func predecessor(of process: String) -> String { "\(run)/\(process).old-pid" }
-  /// Tells the supervisor that the process's next end is wanted, and no reason to wait.
+  /// The file that marks the process's next exit as requested, so that the supervisor restarts it
+  /// without backoff.
   public func restartMarker(of process: String) -> String { "\(run)/\(process).dismissed" }
 
-  /// The network namespace of a node that has its own is pinned here.
+  /// The file at which a node's own network namespace is pinned.
   public func namespace(of node: String) -> String { "\(run)/\(node).net" }
-  /// The host's network namespace is pinned here, for the processes of further nodes.
+  /// The file at which the host's network namespace is pinned, for the processes of additional
+  /// nodes.
   public var hostNamespace: String { namespace(of: "host") }
 
-  /// What a component of that name stood under for election.
+  /// The file that records the leader election lease of a component.
   public func lease(of component: String) -> String { "\(run)/\(component).lease" }
 
-  /// Certificate and key by name, such as `clients/root`.
+  /// The path of a certificate by name, such as `clients/root`.
   public func certificate(_ name: String) -> String { "\(pki)/\(name).crt" }
   public func key(_ name: String) -> String { "\(pki)/\(name).key" }
 
   public func publicKey(_ name: String) -> String { "\(pki)/\(name).pub" }
 
-  /// Lists the entries of the folder that are no part of a cluster. A file system's own
-  /// `lost+found` is among them.
+  /// Returns the entries of the directory that do not belong to a cluster, including `lost+found`.
   public func foreignPaths() throws(Errno) -> [String] {
     let clusterPaths = [
       clusterFile, rolesFile, clientFile, kubeconfig, images, registriesFile, schedulerFile, pki,
@@ -126,7 +128,7 @@ public struct ClusterDirectory: Hashable, Sendable {
     return found
   }
 
-  /// Runs `body` while no other process writes certificates or other files that follow from the
+  /// Runs `body` under the lock for certificates and the other files that are derived from the
   /// plan.
   public func withFilesLocked<Value>(_ body: () throws -> Value) throws -> Value {
     let lock = try Files.open(pkiLock, [.write, .create], mode: 0o600)
@@ -147,7 +149,8 @@ public func absolutePath(_ path: String) throws(Errno) -> String {
   path.hasPrefix(bytes: "/") ? path : try Files.linkTarget("/proc/self/cwd") + "/" + path
 }
 
-/// Returns the absolute path without links and dots. The folder need not exist yet.
+/// Returns the absolute path without symbolic links and dot components. The directory need not
+/// exist yet.
 public func resolvedDirectory(_ path: String) throws(Errno) -> String {
   var resolved = "/"
   for name in try absolutePath(path).split(byte: "/") where name != "." {
@@ -157,7 +160,8 @@ public func resolvedDirectory(_ path: String) throws(Errno) -> String {
       resolved = try Files.linkTarget(directory.procPath)
       try directory.close()
     } catch {
-      // It is yet to be made, or may only be passed through. Its user meets any real trouble.
+      // The directory may not exist yet, or may be only searchable. Any real error surfaces when it
+      // is used.
     }
   }
   return resolved

@@ -2,7 +2,8 @@ public import Base
 public import Linux
 
 extension Files {
-  /// Replaces a file unless it says that already, so that its time tells when it last changed.
+  /// Replaces a file unless it already has these contents, so that its modification time shows the
+  /// last change.
   public static func update(_ path: String, to bytes: Bytes, mode: UInt32 = 0o600) throws {
     do throws(Errno) {
       if exists(path), try read(path) == bytes { return }

@@ -13,7 +13,7 @@ public struct BadFlag: Error, CustomStringConvertible {
 }
 
 extension FlagValues {
-  /// Returns the items of a repeated flag, each occurrence of which may hold several with commas.
+  /// Returns the items of a repeated flag. Each occurrence may be a comma-separated list.
   public func list(_ name: String) -> [String] {
     repeated(name).flatMap { $0.split(byte: ",").map(String.init) }
   }

@@ -2,7 +2,7 @@ public import Base
 import EventLoop
 
 extension FlagSet {
-  /// Declares the flags of a command that works on a cluster's folder.
+  /// Declares the flags of a command that works on a cluster directory.
   public static func ofCluster(_ command: String, operands: String = "") -> FlagSet {
     var flags = FlagSet(command: command, operands: operands, environmentPrefixes: ["KEELSON_"])
     flags.declare(

@@ -15,7 +15,7 @@ extension FlagSet {
     "host-processes", "oidc-required-claim", "tls-cipher-suites", "tls-min-version",
   ]
 
-  /// Returns an error message if a variable asks for a restriction that this command would ignore.
+  /// Returns an error message if a variable requests a restriction that this command would ignore.
   func ignoredRestriction(in environment: [String: String]) -> String? {
     let startsCluster = ["keelson up", "keelson init", "keelson join"].contains(command)
     guard startsCluster || ["keelson apiserver", "keelson agent"].contains(command) else {

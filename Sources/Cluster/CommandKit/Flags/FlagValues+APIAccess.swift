@@ -6,8 +6,8 @@ import Linux
 public import Transport
 
 extension FlagValues {
-  /// Reads how a component reaches the API servers that the flag `servers` names: `--api-cacert`,
-  /// `--api-cert` and `--api-key`. Nil where none of them is given.
+  /// Reads the API server endpoints from the flag `servers`, and the TLS settings from
+  /// `--api-cacert`, `--api-cert` and `--api-key`. Returns nil if none of them is set.
   public func apiAccess(servers: String) throws -> (
     endpoints: [Endpoint], settings: ChannelSettings
   )? {
@@ -19,7 +19,7 @@ extension FlagValues {
     }
     let credentials = TLSCredentials(certificateFile: files[0], privateKeyFile: files[1])
     let tls = try TLSContext(.client(credentials, trustedFile: files[2], protocols: ["http/1.1"]))
-    // Looking a name up blocks, and must not hold up the renewal of leases.
+    // Name resolution blocks, and must not delay lease renewals.
     let hasNames = endpoints.contains { SocketHost($0.host) == nil }
     let workers = hasNames ? try WorkerPool(threads: 1) : nil
     return (endpoints, ChannelSettings(tls: tls, workers: workers))

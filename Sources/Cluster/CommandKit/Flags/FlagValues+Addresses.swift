@@ -1,8 +1,8 @@
 public import Base
 
-/// Flags that take an address or a range take one of each family, with a comma between them.
+/// Parses address and range flags, which accept one comma-separated value for each IP family.
 extension FlagValues {
-  /// Returns one or two ranges, IPv4 first. Each has at least `freeBitsMin` bits behind its prefix.
+  /// Returns one or two ranges, IPv4 first. Each has at least `freeBitsMin` host bits.
   public func ranges(_ name: String, freeBitsMin: UInt8) throws(BadFlag) -> [IPRange] {
     guard let ranges = oneOfEachFamily(name, family: \IPRange.family),
       ranges.allSatisfy({ (8...$0.family.addressBits - freeBitsMin).contains($0.prefixLength) })
@@ -10,7 +10,7 @@ extension FlagValues {
     return ranges
   }
 
-  /// Reads ranges of which one must be of IPv4.
+  /// Parses ranges that must include an IPv4 range.
   public func dualRanges(_ name: String, freeBitsMin: UInt8) throws(BadFlag) -> (
     v4: IPv4Range, v6: IPRange?
   ) {
@@ -19,7 +19,7 @@ extension FlagValues {
     return (first, ranges.first(of: .v6))
   }
 
-  /// Returns one or two addresses, IPv4 first; nil where the flag holds anything else.
+  /// Returns one or two addresses, IPv4 first, or nil if the value is invalid.
   public func addresses(_ name: String) -> [IPAddress]? { oneOfEachFamily(name, family: \.family) }
 
   private func oneOfEachFamily<Item: LosslessStringConvertible & Comparable>(
@@ -38,6 +38,6 @@ extension FlagValues {
 }
 
 extension Sequence where Element: CustomStringConvertible {
-  /// The items as the value of one flag.
+  /// The items as a comma-separated flag value.
   public var commaList: String { map(\.description).joined(separator: ",") }
 }

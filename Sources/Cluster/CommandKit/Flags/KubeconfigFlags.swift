@@ -17,7 +17,7 @@ extension FlagSet {
 }
 
 extension FlagValues {
-  /// Makes the client that the flags of `declareAPIAccess` ask for.
+  /// Creates a client from the flags of `declareAPIAccess`.
   public func apiClient(bodyBytesMax: Int = 16 << 20, loop: EventLoop) throws -> APIClient {
     let context = text("context")
     return try APIClient(

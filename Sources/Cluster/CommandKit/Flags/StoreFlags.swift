@@ -57,7 +57,7 @@ extension FlagValues {
       endpoints: endpoints, credentials: credentials, options: options, loop: loop)
   }
 
-  /// Returns the file of `--table` if that is given, and else the store.
+  /// Returns the file of `--table` if that is set, and otherwise the store.
   public func networkOrigin(loop: EventLoop) throws -> NetworkFeed.Origin {
     if isGiven("table") { return .file(text("table")) }
     return .store(try storeClient(loop: loop))

@@ -1,8 +1,8 @@
 import Base
 import Linux
 
-/// A folder with a `kustomization.yaml`. The manifests are built by the user's own kubectl or
-/// kustomize, as everywhere else.
+/// A directory with a `kustomization.yaml`. The user's own kubectl or kustomize builds the
+/// manifests.
 struct Kustomization {
   let directory: String
 

@@ -7,21 +7,21 @@ import ReconcilerKit
 public import Registry
 import StoreClient
 
-/// Applies manifests: all are checked before the first is written.
+/// Applies manifests. All are validated before the first is written.
 public struct ManifestApplier {
   let access: ObjectAccess
   public var mode = ManifestApply.Mode.clientSide
-  /// Nil for kubectl's own name.
+  /// The field manager's name, or nil to use kubectl's.
   public var fieldManager: String?
 
   public init(access: ObjectAccess) { self.access = access }
 
-  /// How often a write is tried when others write the same object, as kubectl does.
+  /// The maximum number of attempts when a write conflicts, as in kubectl.
   private static let attemptsMax = 5
-  /// How often it is looked whether a new namespace has its account by now.
+  /// The maximum number of checks for the ServiceAccount of a new namespace.
   private static let accountWaitsMax = 10
 
-  /// `onApplied` hears of each object in the order in which they are applied.
+  /// Applies the manifests, and calls `onApplied` for each object in order.
   public func run(
     _ manifests: [Manifest], _ onApplied: (Manifest, ManifestApply.Outcome) -> Void
   ) async throws {
@@ -52,7 +52,7 @@ public struct ManifestApplier {
     try await access.establish(pendingDefinitions)
   }
 
-  /// What these manifests are about, and what admission reads of it.
+  /// Reads the objects of the manifests, and the objects that admission needs for them.
   private func view(
     of manifests: [Manifest], _ apply: ManifestApply
   ) async throws -> ClusterView {
@@ -60,7 +60,7 @@ public struct ManifestApplier {
       of: ManifestApply.keys(of: manifests), below: apply.admissionPrefixes(of: manifests))
   }
 
-  /// Makes a system namespace unless it is there.
+  /// Creates a system namespace if it does not exist.
   public func create(namespace name: String) async throws {
     let key = ObjectKey(.namespace, name: name)
     for _ in 0..<Self.attemptsMax {
@@ -97,7 +97,8 @@ public struct ManifestApplier {
           return transaction.writes.isEmpty ? .unchanged : .configured
         }
       } catch StoreError.outcomeUnknown, StoreError.timedOut {
-        // Read again: it was written, or it is written now.
+        // The outcome is unknown. The next attempt reads the object, and writes it again if
+        // necessary.
       }
       attempts += 1
       guard attempts < Self.attemptsMax else {
@@ -108,7 +109,7 @@ public struct ManifestApplier {
     }
   }
 
-  /// Returns the Txn that has made the change, or nil if somebody else has written meanwhile.
+  /// Commits the change and returns its Txn, or nil after a conflict.
   private func commit(_ change: ManifestApply.Change) async throws -> ObjectTransaction? {
     var transaction = change.transaction
     if let step = change.delegated {
@@ -126,7 +127,7 @@ public struct ManifestApplier {
     do throws(ManifestFailure) {
       return try apply.change(for: manifest, in: view, context: &context)
     } catch {
-      // What others wrote since the check makes it impossible.
+      // A concurrent write since the validation has made the change invalid.
       try ManifestFiles.throwIfAny(error.problems(of: manifest))
       throw error
     }

@@ -18,16 +18,16 @@ public struct ManifestFiles {
   }
 
   private static let extensions = [".json", ".yaml", ".yml"]
-  /// What kustomize takes for its own file, in any folder.
+  /// The file names that kustomize recognizes as a kustomization file.
   private static let kustomizations = ["kustomization.yaml", "kustomization.yml", "Kustomization"]
-  /// Lines about unknown kinds: a bundle for another system has dozens.
+  /// The maximum number of unknown kinds to list. A bundle for another system can have dozens.
   private static let unknownKindsMax = 10
 
   public static func isGiven(_ values: FlagValues) -> Bool {
     !values.repeated("filename").isEmpty || !values.text("kustomize").isEmpty
   }
 
-  /// All of them, or what is wrong with any: then nothing is to be written.
+  /// Reads all manifests. Throws if any is invalid, so that nothing is written.
   public func read(_ access: ObjectAccess) async throws -> [Manifest] {
     let texts = try await texts()
     var reader = reader(of: texts, APITypes())
@@ -98,7 +98,8 @@ public struct ManifestFiles {
     }
   }
 
-  /// Refuses what is wrong. Unknown kinds are only named where the user asked for the rest.
+  /// Throws if the manifests have problems. With `--skip-unknown-kinds`, unknown kinds only cause
+  /// warnings.
   private func check(_ reader: ManifestReader) throws {
     let unknown = reader.unknownKinds
     var lines = unknown.prefix(Self.unknownKindsMax).map(\.description)
@@ -124,13 +125,13 @@ public struct ManifestFiles {
 
   // MARK: - Paths
 
-  /// `a,b` names two, unless there is a file of just that name.
+  /// Splits `a,b` into two paths, unless a file has exactly that name.
   private static func paths(_ text: String) throws -> [String] {
     guard text.contains(byte: ","), !Files.exists(text) else { return [text] }
     return text.split(byte: ",").map(String.init)
   }
 
-  /// A file as it is named; of a folder what looks like a manifest, by name.
+  /// Returns the path itself for a file, or the manifest files of a directory, sorted by name.
   private static func files(_ path: String, isRecursive: Bool) throws -> [String] {
     let found: [String]
     do throws(Errno) {

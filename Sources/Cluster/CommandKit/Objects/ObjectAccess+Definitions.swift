@@ -3,22 +3,22 @@ import Objects
 import ReconcilerKit
 public import Registry
 
-/// Definitions may be megabytes long, so a command reads them only when it meets a kind that is not
-/// built in.
+/// Access to CustomResourceDefinitions. They can be megabytes long, so a command reads them only
+/// for a kind that is not built in.
 extension ObjectAccess {
   /// Returns a view of every CustomResourceDefinition.
   func definitions() async throws -> ClusterView {
     ClusterView(try await list(.customResourceDefinition, in: nil).objects)
   }
 
-  /// Returns the objects that operands name.
+  /// Parses the operands that name resources and objects.
   public func argument(_ operands: [String]) async throws -> ResourceArgument {
     let names = operands.first?.split(byte: ",") ?? []
     do throws(ResourceArgument.Failure) {
       // Custom kinds may be in the category `all`.
       if !names.contains("all") { return try ResourceArgument(operands) }
     } catch .unknown {
-      // A definition may bring the name.
+      // A CustomResourceDefinition may define the name.
     } catch {
       throw ObjectFailure("error: \(error)")
     }
@@ -30,7 +30,8 @@ extension ObjectAccess {
     }
   }
 
-  /// Establishes definitions that were just written. A controller manager may be quicker.
+  /// Marks newly written definitions as established, unless a controller manager has already done
+  /// so.
   func establish(_ names: [String]) async throws {
     guard !names.isEmpty else { return }
     var view = try await definitions()

@@ -10,7 +10,7 @@ import Schemas
 import StoreClient
 
 extension ObjectAccess {
-  /// Reads all that bears on an object, and says what blocks it.
+  /// Reads all state that affects an object, and explains what blocks it.
   public func explanation(
     of object: StoredObject, scheduling: SchedulerConfiguration = SchedulerConfiguration()
   ) async throws -> Explanation {
@@ -23,7 +23,8 @@ extension ObjectAccess {
     return try await explanation(of: object, among: view, scheduling: scheduling)
   }
 
-  /// Adds the nodes' reports and the elections to these API objects, and says what blocks one.
+  /// Adds the nodes' reports and the elections to the given API objects, and explains what blocks
+  /// the object.
   public func explanation(
     of object: StoredObject, among objects: ClusterView, isPartial: Bool = false,
     scheduling: SchedulerConfiguration

@@ -8,12 +8,12 @@ import ReconcilerRuntimeCore
 public import Registry
 public import StoreClient
 
-/// The API's objects in the store, for the administrator's commands: the same registry decides what
-/// may be written. An API server is asked only for a write that a webhook has to see.
+/// Direct access to API objects in the store, for administrator commands. It validates writes with
+/// the same registry as the API server, which it calls only for writes that need a webhook.
 public struct ObjectAccess: Sendable {
   public let client: StoreClient
   public let registry = ObjectRegistry(writer: "keelson")
-  /// Sends a write that a webhook has to see to an API server.
+  /// Sends writes that need an admission webhook to an API server.
   public let admission: (any AdmissionClient)?
 
   public init(client: StoreClient, admission: (any AdmissionClient)? = nil) {
@@ -21,18 +21,18 @@ public struct ObjectAccess: Sendable {
     self.admission = admission
   }
 
-  /// Keys that one Txn reads: etcd allows 128 operations.
+  /// The maximum number of keys that one Txn reads. etcd allows 128 operations.
   private static let keysMax = 128
-  /// Objects of one answer of a list.
+  /// The number of objects in one page of a list.
   private static let pageSize: Int64 = 500
 
-  /// For names, uids and times of what is written now.
+  /// Returns a context that provides names, UIDs and timestamps for a write.
   public static func context() -> PlanContext {
     PlanContext(now: Machine.wallTime(), random: PRNG(seed: Machine.randomWord()))
   }
 
-  /// These objects, and all below the prefixes, as the store has them; absent ones are not in the
-  /// view. A prefix ends with a slash.
+  /// Reads the given objects, and all objects under the prefixes. Missing objects are omitted. Each
+  /// prefix must end with a slash.
   public func view(of keys: [ObjectKey], below prefixes: [Bytes] = []) async throws -> ClusterView {
     var view = ClusterView()
     let ranges =
@@ -49,7 +49,8 @@ public struct ObjectAccess: Sendable {
     return view
   }
 
-  /// Returns that view with the params of the policies that it holds, see `context(for:)`.
+  /// Like `view(of:below:)`, but also reads the params of the admission policies in the view; see
+  /// `context(for:)`.
   public func viewWithParams(of keys: [ObjectKey], below prefixes: [Bytes]) async throws
     -> ClusterView
   {
@@ -69,7 +70,7 @@ public struct ObjectAccess: Sendable {
     return context
   }
 
-  /// Returns those of the keys that exist, each as an empty object.
+  /// Returns the keys that exist, each as an empty object.
   func existingKeys(of keys: [StoreKey]) async throws -> [StoredObject] {
     var found: [StoredObject] = []
     for start in stride(from: 0, to: keys.count, by: Self.keysMax) {
@@ -88,8 +89,8 @@ public struct ObjectAccess: Sendable {
     return found
   }
 
-  /// As the registry decides in this cluster: pods run as accounts that are there, where somebody
-  /// makes accounts.
+  /// Returns the registry as configured for this cluster. If the cluster has ServiceAccounts, a
+  /// pod's account must exist.
   public func clusterRegistry() async throws -> ObjectRegistry {
     let accounts = Collection.objects(.serviceAccount).prefix
     let first = RangeRequest(
@@ -100,7 +101,7 @@ public struct ObjectAccess: Sendable {
     return registry
   }
 
-  /// Behind a slash comes a zero in the order of bytes.
+  /// Returns the range end for a prefix that ends with a slash. `0` is the next byte after `/`.
   static func end(ofPrefix prefix: Bytes) -> Bytes {
     Bytes(prefix.array.dropLast() + [UInt8(ascii: "/") + 1])
   }
@@ -138,19 +139,19 @@ public struct ObjectAccess: Sendable {
     }
   }
 
-  /// The changes of what `list` gave, from behind its revision on.
+  /// Watches for changes after the revision that `list` returned.
   public func watch(_ kind: Kind, in namespace: String?, after revision: Int64) -> StoreWatch {
     let prefix =
       namespace.map { Bytes("/registry/\(kind.directory)/\($0)/") }
       ?? Collection.objects(kind).prefix
     var request = WatchCreateRequest(
       key: prefix, rangeEnd: Self.end(ofPrefix: prefix), startRevision: revision + 1, prevKv: true)
-    // Where its start moves with the store, a quiet watch outlives compactions and lost members.
+    // Progress notifications let an idle watch survive compactions and member failures.
     request.progressNotify = true
     return client.watch(request)
   }
 
-  /// Returns the Txn that an API server makes of a step, or nil if the step is outdated.
+  /// Returns the Txn that an API server produces for a step, or nil if the step is outdated.
   public func admitted(_ step: DelegatedStep) async throws -> ObjectTransaction? {
     guard let admission else {
       throw ObjectFailure(
@@ -164,8 +165,8 @@ public struct ObjectAccess: Sendable {
     }
   }
 
-  /// Whether the store has taken it: false where something that it compares is no longer so. Events
-  /// that a Txn records stay without a lease: an administrator's commands record none.
+  /// Commits the transaction. Returns false if a comparison fails. Events would get no lease, but
+  /// administrator commands record none.
   public func commit(_ transaction: ObjectTransaction) async throws -> Bool {
     var request = transaction.request(eventLease: 0)
     request.client = "keelson"
@@ -222,7 +223,7 @@ public struct ObjectAccess: Sendable {
   }
 }
 
-/// What a command about objects says before it ends with 1.
+/// An error of an object command, which prints the message and exits with code 1.
 public struct ObjectFailure: Error, CustomStringConvertible {
   public let message: String
 
@@ -233,7 +234,7 @@ public struct ObjectFailure: Error, CustomStringConvertible {
   public var description: String { message }
 }
 
-/// A client that has an API server admit a write.
+/// A client that sends a write to an API server for admission.
 public protocol AdmissionClient: Sendable {
   /// The directory of the cluster that the command uses, if it is known.
   var directory: String? { get }

@@ -1,9 +1,9 @@
 import JSON
 
-/// Advice for a pod that is meant to end and has several containers, as `keelson apply` prints it.
-/// A proxy or a log shipper among them never ends, and so neither does the pod.
+/// The warning that `keelson apply` prints for a run-to-completion pod with several containers. A
+/// proxy or log shipper never exits, so the pod would never complete.
 enum SidecarHint {
-  /// `spec` is that of a Pod, a Job or a CronJob; any other gives no advice.
+  /// `spec` is that of a Pod, a Job or a CronJob. Other kinds produce no warning.
   static func warnings(about name: String, spec: JSONValue?) -> [String] {
     let job = spec?["jobTemplate"]?["spec"] ?? spec
     let pod = job?["template"]?["spec"] ?? job

@@ -12,7 +12,7 @@ extension FlagSet {
   }
 }
 
-/// Runs the process of an add-on whose state lies in objects, so that any signal may just end it.
+/// Runs an add-on's process. Its state is in API objects, so any signal may terminate it safely.
 ///
 /// `start` returns the object that does the work. This function returns only if the start fails.
 public func runAddOnProcess(

@@ -5,7 +5,7 @@ import KubeClient
 import Linux
 
 extension FlagSet {
-  /// Declares the flags of an add-on's process that has a `AddOnServer`.
+  /// Declares the flags of an add-on process that runs an `AddOnServer`.
   mutating func declareAddOnServer() {
     declareAddOnProcess()
     declare("listen", .repeated, help: "IP:PORT on which to serve HTTPS; can be repeated")

@@ -32,7 +32,7 @@ private func runMonitor(_ values: FlagValues) throws {
   let loop = try EventLoop()
   try loop.respondToLivenessProbes()
   var isStopping = false
-  // This comes before any other thread runs, which must not take the signals.
+  // Set this up before any other thread starts, so that no other thread receives the signals.
   let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in isStopping = true }
   Signal.pipe.ignore()
   try Machine.raiseOpenFilesLimit()

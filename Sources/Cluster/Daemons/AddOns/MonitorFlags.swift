@@ -5,7 +5,7 @@ import Monitoring
 import MonitoringCore
 import Objects
 
-/// The flags of `keelson monitor`, and the settings that they spell.
+/// The flags of `keelson monitor`, and their conversion to settings.
 struct MonitorFlags {
   let values: FlagValues
 
@@ -153,7 +153,8 @@ struct MonitorFlags {
     return tls
   }
 
-  /// Reads a repeated flag whose values begin with `JOB=`. Commas part several targets.
+  /// Parses a repeated flag whose values start with `JOB=`. For `--target`, commas separate several
+  /// targets.
   private func parseJobFlag<Item>(
     _ flag: String, like example: String, _ read: (String, String) -> Item?
   )

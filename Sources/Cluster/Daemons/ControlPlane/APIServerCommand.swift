@@ -8,7 +8,8 @@ import EventLoop
 import Linux
 
 extension Command {
-  /// Flags as kube-apiserver names them, where it has them; the store's as etcdctl does.
+  /// `keelson apiserver`. Flags have kube-apiserver's names where those exist, and the store flags
+  /// have etcdctl's.
   public static let apiServer = Command(
     "apiserver", summary: "Run the Kubernetes API server."
   ) {
@@ -132,7 +133,7 @@ public struct APIServerFlags {
     configuration.tokens = try tokens()
     configuration.agents = try agents()
     configuration.frontProxy = try credentials("proxy-client-cert-file", "proxy-client-key-file")
-    // Files that cannot be used are an error of the start, not of the first call.
+    // Unusable files must cause an error at startup, and not at the first request.
     _ = try configuration.frontProxy.map { clientCredentials throws(BadFlag) in
       try context(.client(clientCredentials, trustedFile: clientCredentials.certificateFile))
     }
@@ -252,7 +253,7 @@ private func serve(
     let shutdown = GracefulShutdown(loop: loop) {
       logger.info("shutting down; closing watches and completing in-flight requests")
     }
-    // Before any other thread runs: it must not take the signals.
+    // Set this up before any other thread starts, so that no other thread receives the signals.
     let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in shutdown.begin() }
     Signal.pipe.ignore()
     try Machine.raiseOpenFilesLimit()

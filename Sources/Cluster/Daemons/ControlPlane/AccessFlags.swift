@@ -7,7 +7,7 @@ import HTTP
 import JSON
 import Linux
 
-/// Reads the flags of `keelson apiserver` for foreign tokens, the audit log and flow control.
+/// Reads the flags of `keelson apiserver` for external tokens, the audit log and flow control.
 public struct AccessFlags {
   private let values: FlagValues
 
@@ -96,7 +96,7 @@ public struct AccessFlags {
     }
   }
 
-  /// Makes the file and its folder, so that a path that cannot be written is an error of the start.
+  /// Creates the file and its directory, so that an unwritable path causes an error at startup.
   public func auditFile() throws(BadFlag) -> AuditFile? {
     let path = values.text("audit-log-path")
     guard !path.isEmpty else { return nil }

@@ -2,8 +2,8 @@ public import Base
 public import CommandKit
 import Reconcilers
 
-/// The flags `--horizontal-pod-autoscaler-*`, named as kube-controller-manager's. `keelson up`
-/// takes them too, and hands them on.
+/// The `--horizontal-pod-autoscaler-*` flags, named as in kube-controller-manager. `keelson up`
+/// also accepts them and passes them on.
 public enum AutoscalerFlags {
   private static let prefix = "horizontal-pod-autoscaler-"
   private static let tolerance = prefix + "tolerance"
@@ -59,7 +59,7 @@ public enum AutoscalerFlags {
     return settings
   }
 
-  /// Checks the flags, and returns the values of those that were given, by name.
+  /// Validates the flags, and returns the values of those that are set, by name.
   public static func explicitValues(_ values: FlagValues) throws(BadFlag) -> [String: String] {
     let settings = try settings(values)
     var texts = [tolerance: "\(settings.tolerance)"]

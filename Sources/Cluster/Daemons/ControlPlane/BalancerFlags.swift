@@ -4,8 +4,8 @@ import Linux
 public import NetworkModel
 import Reconcilers
 
-/// The flags `--load-balancer-*` of the controller manager. `keelson up` and `keelson init` take
-/// them too, and hand them on.
+/// The `--load-balancer-*` flags of the controller manager. `keelson up` and `keelson init` also
+/// accept them and pass them on.
 public enum BalancerFlags {
   public static let pool = "load-balancer-pool"
   private static let provider = "load-balancer-provider"
@@ -41,10 +41,11 @@ public enum BalancerFlags {
     return settings
   }
 
-  /// Checks the flags, and returns the values of those that were given, by name.
+  /// Validates the flags, and returns the values of those that are set, by name.
   public static func explicitValues(_ values: FlagValues) throws(BadFlag) -> [String: String] {
     let settings = try settings(values)
-    // The controller manager itself starts without the program, since all else depends on it.
+    // Only this check requires the program. The controller manager starts without it, because
+    // everything else depends on that component.
     if let path = settings.provider, !Files.exists(path) {
       throw BadFlag("--\(provider): \(path) does not exist")
     }

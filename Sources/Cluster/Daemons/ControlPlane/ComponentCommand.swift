@@ -11,12 +11,13 @@ import Reconcilers
 import StoreClient
 import Transport
 
-/// A subcommand that runs reconcilers until it is told to end.
+/// A subcommand that runs reconcilers until it receives a termination signal.
 struct ComponentCommand: Sendable {
   let name: String
-  /// Where health and metrics are served: the port that Kubernetes gives the component.
+  /// The default health and metrics address, with the component's Kubernetes port.
   let metricsAddress: String
-  /// It makes pods and what every namespace holds, and `--only` chooses among its reconcilers.
+  /// Whether this is the controller manager, which creates pods and each namespace's default
+  /// objects, and supports `--only`.
   let isControllerManager: Bool
 
   func command(summary: String) -> Command {
@@ -175,7 +176,7 @@ struct ComponentCommand: Sendable {
     return reconcilers.filter { requestedNames.contains($0.name) }
   }
 
-  /// nil, said why, where a flag cannot be read.
+  /// Prints an error and returns nil if a flag is invalid.
   private func apiServers(_ values: FlagValues) -> APIServerInfo? {
     var info = APIServerInfo()
     guard let root = certificates("root-ca-file", values),
@@ -241,7 +242,7 @@ struct ComponentCommand: Sendable {
       let shutdown = GracefulShutdown(loop: loop) {
         logger.info("shutting down; leaving leader election")
       }
-      // Before any other thread runs: it must not take the signals.
+      // Set this up before any other thread starts, so that no other thread receives the signals.
       let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in shutdown.begin() }
       Signal.pipe.ignore()
       let client = try values.storeClient(loop: loop, role: name)

@@ -8,16 +8,16 @@ import Reconcilers
 import StoreClient
 
 extension DashboardServer {
-  /// The page shows a member as silent when it has not answered within this time.
+  /// The dashboard shows a member as not responding after this time.
   private static let memberTimeout = Duration.seconds(1)
 
-  /// An API server without a cluster's folder shows the certificates that these flags name.
+  /// The flags whose certificates are shown if the API server has no cluster directory.
   private static let certificateFlags = [
     "tls-cert-file", "client-ca-file", "cert", "cacert", "kubelet-client-certificate",
     "kubelet-certificate-authority", "proxy-client-cert-file",
   ]
 
-  /// Makes the page of an API server from the flags of `keelson apiserver`.
+  /// Creates the dashboard from the flags of `keelson apiserver`.
   init(_ values: FlagValues, store: StoreClient, loop: EventLoop) throws {
     let path = values.text("cluster-dir")
     let directory = path.isEmpty ? nil : try ClusterDirectory(path)

@@ -6,7 +6,7 @@ import NodeAgent
 import NodeAgentCore
 import ReconcilerKit
 
-/// Runs the programs that reconcilers ask for, on threads that start when they are first needed.
+/// Runs the external programs that reconcilers request, on threads that are started on demand.
 struct ExternalCallRunner {
   private let loop: EventLoop
   private let workers: WorkerPool
@@ -20,7 +20,7 @@ struct ExternalCallRunner {
   }
 
   func run(_ call: ExternalCall, then finish: @escaping (ExternalCall.Outcome) -> Void) {
-    // The wait for a thread counts too, because the next leader relies on the deadline.
+    // The deadline includes the wait for a thread, because the next leader relies on it.
     let deadline = Machine.now() + call.timeout
     loop.offload(to: workers, { Self.outcome(of: call, by: deadline) }, completion: finish)
   }

@@ -5,7 +5,8 @@ import Linux
 public import Reconcilers
 
 extension FlagValues {
-  /// Reads the KubeSchedulerConfiguration that a flag names; without the flag, the usual profiles.
+  /// Reads the KubeSchedulerConfiguration that a flag names, or returns the default profiles if it
+  /// is not set.
   public func schedulerConfiguration(_ flag: String) throws(BadFlag) -> SchedulerConfiguration {
     guard isGiven(flag) else { return SchedulerConfiguration() }
     do {
@@ -17,7 +18,7 @@ extension FlagValues {
 }
 
 extension SchedulerConfiguration {
-  /// Reads a file of YAML or JSON. An error names the file, the line and the field.
+  /// Reads a YAML or JSON file. An error names the file, the line and the field.
   public init(file path: String) throws(BadFlag) {
     let documents: [YAMLDocument]
     do {

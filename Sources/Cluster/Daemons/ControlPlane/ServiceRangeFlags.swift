@@ -2,7 +2,7 @@ import Base
 import CommandKit
 import Registry
 
-/// The controller-manager's flag that gives Services a second family.
+/// The controller manager's `--service-cidr` flag, which enables dual-stack Services.
 enum ServiceRangeFlags {
   static func declare(in flags: inout FlagSet) {
     flags.declare(

@@ -10,7 +10,7 @@ enum SigningFlags {
   private static let general = "cluster-signing"
   private static let tokenKey = "service-account-private-key-file"
 
-  /// The start of the names of a signer's own two flags.
+  /// Returns the prefix of a signer's certificate and key flags.
   private static func prefix(of signer: SigningRequest.Signer) -> String {
     switch signer {
     case .client: "\(general)-kube-apiserver-client"
@@ -42,7 +42,7 @@ enum SigningFlags {
   static func tokenSigner(_ values: FlagValues) throws(BadFlag) -> TokenSecrets.Sign? {
     guard !values.text(tokenKey).isEmpty else { return nil }
     let signer = try read(tokenKey, values) { try TokenSigner(PrivateKey(pem: $0)) }
-    // The reconciler reports a failure.
+    // On failure this returns nil, which the reconciler reports.
     return { try? signer.token(claims: $0) }
   }
 
@@ -75,7 +75,8 @@ enum SigningFlags {
       throw BadFlag(
         "--\(certificate): expected a CA certificate that matches the private key in --\(key)")
     }
-    // The store reads a certificate's O as a role: a user of the group `root` would own it.
+    // The store treats a certificate's O as a role, so a user in the group `root` would get full
+    // access.
     if !values.text("cert").isEmpty,
       loadCA.hasSigned(try read("cert", values, Certificate.init(pem:)))
     {

@@ -24,7 +24,7 @@ private func runAgent(_ values: FlagValues) -> Int32 {
     try loop.respondToLivenessProbes()
     let shutdown = GracefulShutdown(loop: loop) { logger.info("shutting down; pods keep running") }
     var onChildSignal: (() -> Void)?
-    // Before any other thread runs: it must not take the signals.
+    // Set this up before any other thread starts, so that no other thread receives the signals.
     let signals = try SignalSource([.child, .terminate, .interrupt], loop: loop) { signal in
       if signal == .child { onChildSignal?() } else { shutdown.begin() }
     }
@@ -36,7 +36,7 @@ private func runAgent(_ values: FlagValues) -> Int32 {
     configuration.runtime = try values.runtime() ?? directory.runtime()
     let client = try values.storeClient(loop: loop)
     let agent = try NodeAgent(configuration, client: client, loop: loop, logger: logger)
-    // Only now, with the folder's lock held.
+    // Save the runtime only now that the directory's lock is held.
     try directory.saveRuntime(configuration.runtime)
     onChildSignal = agent.childrenChanged
     shutdown.stop = agent.stop
@@ -59,7 +59,7 @@ private func runAgent(_ values: FlagValues) -> Int32 {
   }
 }
 
-/// `hollow-1` ... `hollow-<N>`, each drawing from a seed of its own.
+/// Runs the hollow nodes `hollow-1` ... `hollow-<N>`, each with its own random seed.
 private func runHollowAgents(_ values: FlagValues) -> Int32 {
   let prefix = values.text("node-prefix")
   guard NodeKeys.isValidName(prefix + "1") else {
@@ -80,7 +80,7 @@ private func runHollowAgents(_ values: FlagValues) -> Int32 {
     let shutdown = GracefulShutdown(loop: loop) {
       logger.info("shutting down; simulated pods stop too")
     }
-    // Before any other thread runs: it must not take the signals.
+    // Set this up before any other thread starts, so that no other thread receives the signals.
     let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in shutdown.begin() }
     Signal.pipe.ignore()
     // Each API server keeps a connection for each node.

@@ -5,9 +5,9 @@ import NodeAgent
 public import NodeAgentCore
 import NodeNetworkCore
 
-/// The flags of `keelson agent`, and the configuration that they spell.
+/// The flags of `keelson agent`, and their conversion to a configuration.
 public struct AgentFlags {
-  /// The common name with which API servers call agents, as in kubeadm.
+  /// The CN of the API servers' kubelet client certificate, as in kubeadm.
   public static let apiServerName = "kube-apiserver-kubelet-client"
 
   public let values: FlagValues
@@ -154,7 +154,7 @@ public struct AgentFlags {
       help: "comma-separated unsafe sysctls, or patterns ending in *, that pods may set")
   }
 
-  /// Returns the configuration, all but its runtime. It may start a thread.
+  /// Returns the configuration, except for its runtime. It may start a thread.
   func configuration() throws -> AgentConfiguration {
     let node = values.text("node")
     guard NodeKeys.isValidName(node) else {
@@ -209,7 +209,7 @@ public struct AgentFlags {
     return seconds
   }
 
-  /// The node's first address, at which its port listens.
+  /// The node's first address, on which the kubelet API listens.
   var address: String { values.addresses("address")?[0].description ?? values.text("address") }
 
   private func ranges() throws(BadFlag) -> NetworkSettings {
@@ -258,7 +258,8 @@ public struct AgentFlags {
     return network
   }
 
-  /// The path is made absolute, since supervisors and plugins run in other folders.
+  /// Returns a flag's path as an absolute path, because supervisors and plugins have other working
+  /// directories.
   private func path(_ name: String) throws(Errno) -> String? {
     values.text(name).isEmpty ? nil : try absolutePath(values.text(name))
   }

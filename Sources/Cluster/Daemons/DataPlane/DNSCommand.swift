@@ -33,7 +33,7 @@ private func runNameServer(_ values: FlagValues) throws {
   let loop = try EventLoop()
   try loop.respondToLivenessProbes()
   var isStopping = false
-  // Before any other thread runs: it must not take the signals.
+  // Set this up before any other thread starts, so that no other thread receives the signals.
   let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in isStopping = true }
   Signal.pipe.ignore()
   try Machine.raiseOpenFilesLimit()
@@ -42,7 +42,8 @@ private func runNameServer(_ values: FlagValues) throws {
     server.apply($0.changes)
   }
   if let predecessor {
-    // The old server has newer records than the copy on disk, so it serves until this one has too.
+    // The old server has newer records than the copy on disk, so it keeps serving until this server
+    // has loaded them.
     loop.run { isStopping || server.hasListed }
     if isStopping { return }
     try replace(predecessor, at: SocketAddress(settings.address), by: server, loop: loop)

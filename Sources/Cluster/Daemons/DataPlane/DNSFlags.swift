@@ -6,7 +6,7 @@ import NodeAgent
 import NodeAgentCore
 import NodeNetwork
 
-/// The flags of `keelson dns`, and the settings that they spell.
+/// The flags of `keelson dns`, and their conversion to settings.
 struct DNSFlags {
   let values: FlagValues
 
@@ -73,7 +73,7 @@ struct DNSFlags {
   }
 
   func settings() throws(BadFlag) -> DNSSettings {
-    // Agents take an empty domain for "no search list", and `up` hands theirs on.
+    // For agents, an empty domain means "no search list", and `up` passes their value on.
     guard let domain = DomainName(text("cluster-domain") ?? NetworkSettings().clusterDomain) else {
       throw BadFlag("--cluster-domain: expected a domain name, such as cluster.local")
     }
@@ -83,7 +83,7 @@ struct DNSFlags {
     settings.additionalClients = try additionalClients()
     settings.upstreams = try upstreams()
     for stub in try StubDomain.all(values.list("stub-domain"), flag: "stub-domain") {
-      // Such a query would only wait for itself.
+      // Forwarding to this server's own address would create a loop.
       guard stub.server != SocketAddress(settings.address) else { continue }
       settings.stubDomains[stub.domain, default: []].append(stub.server)
     }

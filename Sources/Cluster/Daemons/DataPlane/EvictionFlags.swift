@@ -2,11 +2,12 @@ import Base
 import CommandKit
 import NodeAgentCore
 
-/// The agent's flags that say when its node is under pressure. They are spelled as the kubelet's.
+/// The node agent's eviction flags. They have the kubelet's names and syntax.
 struct EvictionFlags {
   let values: FlagValues
 
-  /// A share alone would evict pods from a large disk that has many gigabytes left.
+  /// Each percentage has an absolute cap, so that pods are not evicted from a large disk that has
+  /// many gigabytes free.
   private static let hardDefault = [
     "memory.available<100Mi", "pid.available<5%:1k",
     "nodefs.available<5%:512Mi", "nodefs.inodesFree<5%:10k",

@@ -103,7 +103,7 @@ struct NodeFlags {
     return resources
   }
 
-  /// The control plane rejects restricted labels too. This check gives the user an early error.
+  /// Returns nil if the flag is not set, and an empty list for `none`.
   private func externalAddresses() throws(BadFlag) -> [IPAddress]? {
     let texts = values.list("node-external-ip")
     guard !texts.isEmpty else { return nil }

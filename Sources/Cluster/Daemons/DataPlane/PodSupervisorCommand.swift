@@ -22,7 +22,7 @@ extension Command {
     }
   }
 
-  /// Started by the node agent for its first pod; not for users.
+  /// An internal command that the node agent starts for its first pod.
   public static let supervisorTemplate = Command(
     "supervisor-template",
     summary: "Start a supervisor process for each pod (run by the node agent)."

@@ -5,7 +5,8 @@ import Linux
 import NodeAgent
 
 extension Command {
-  /// Started by the node agent for the first exec probe or hook of a container; not for users.
+  /// An internal command that the node agent starts for the first exec probe or hook of a
+  /// container.
   public static let probeRunner = Command(
     "probe-runner", summary: "Run exec probes in containers (started by the node agent)."
   ) {

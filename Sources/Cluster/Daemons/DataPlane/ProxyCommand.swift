@@ -45,7 +45,7 @@ private func runProxy(_ values: FlagValues) throws {
   let shutdown = GracefulShutdown(loop: loop) {
     logger.info("shutting down; the forwarding rules stay in place")
   }
-  // Before any other thread runs: it must not take the signals.
+  // Set this up before any other thread starts, so that no other thread receives the signals.
   let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in shutdown.begin() }
   Signal.pipe.ignore()
   let proxy = try ProxyProcess(

@@ -5,7 +5,7 @@ import NodeAgentCore
 import NodeNetwork
 public import NodeNetworkCore
 
-/// The flags of `keelson proxy`, and the settings that they spell.
+/// The flags of `keelson proxy`, and their conversion to settings.
 public struct ProxyFlags {
   let values: FlagValues
 

@@ -1,14 +1,14 @@
 import EventLoop
 
-/// Ends a process in order and once, however often signals ask for it.
+/// Shuts a process down gracefully, and only once even if several signals arrive.
 final class GracefulShutdown {
   private let loop: EventLoop
   private let onBegin: () -> Void
   private var hasStarted = false
-  /// Ends what serves, then calls what it is given; nil: nothing serves yet.
+  /// Stops the server and then calls the completion handler. Nil while nothing is serving yet.
   var stop: ((_ done: @escaping () -> Void) -> Void)?
 
-  /// `onBegin` says to people that the end begins.
+  /// `onBegin` is called when the shutdown starts, to log it.
   init(loop: EventLoop, onBegin: @escaping () -> Void) {
     self.loop = loop
     self.onBegin = onBegin

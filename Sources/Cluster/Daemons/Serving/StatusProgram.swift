@@ -33,7 +33,7 @@ public struct StatusProgram: Sendable {
     return program
   }
 
-  /// Returns a function that gets the output, on a thread of its own.
+  /// Returns a function that gets the output on a dedicated thread.
   func inBackground() throws(Errno) -> @Sendable () async throws -> Bytes {
     let worker = try WorkerPool(threads: 1)
     return {

@@ -7,7 +7,7 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// The pods that run with some claims, or are about to.
+/// The pods that use, or are about to use, a set of claims.
 struct ClaimPods {
   let claims: [ClaimName]
   let store: HostStore
@@ -33,14 +33,15 @@ struct ClaimPods {
     (pod.pod?.claims ?? []).map { ClaimName(namespace: pod.meta.namespace, name: $0) }
   }
 
-  /// Deletes the pods, and waits until their nodes have stopped them. The volumes must be blocked.
-  /// Nobody waits for the pods on `lostNodes`.
+  /// Deletes the pods and waits until their nodes have stopped them, except for pods on
+  /// `lostNodes`. The volumes must be blocked.
   func stop(lostNodes: Set<String>, loop: EventLoop, steps: StepPrinter) async throws {
     var deadline = Machine.now()
     var deleted: Set<String> = []
     while case let pods = try await list(), let first = pods.first {
       for pod in pods where deleted.insert(pod.meta.uid).inserted {
-        // A pod that names its node is not scheduled, so the block does not keep it from starting.
+        // A pod that sets `nodeName` bypasses the scheduler, so the block does not prevent it from
+        // starting.
         guard deleted.count <= 3 * pods.count + 10, pod.meta.controller != nil else {
           throw CommandError(
             "new pods such as \(Self.displayName(of: pod)) are using the volume",

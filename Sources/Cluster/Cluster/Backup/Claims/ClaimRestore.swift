@@ -3,7 +3,7 @@ import ClusterCore
 import CommandKit
 import EventLoop
 
-/// `keelson restore --claim`, which returns some claims of a running cluster to a backup.
+/// `keelson restore --claim`, which restores individual claims of a running cluster from a backup.
 struct ClaimRestore {
   private let claims: [ClaimName]
   private let values: FlagValues
@@ -63,7 +63,7 @@ struct ClaimRestore {
     steps.heading("Restored in \(formatSeconds(steps.elapsed)) s.")
   }
 
-  /// Released volumes can have had the same claim.
+  /// Ignores released volumes, which may have had the same claim.
   private func volume(of claim: ClaimName, in archive: BackupArchive) throws -> VolumeIndex.Volume {
     let all = archive.volumeIndex?.volumes ?? []
     let found = all.filter { $0.claim == "\(claim)" && !$0.isReleased }

@@ -202,7 +202,7 @@ struct ClaimTransfer {
     }
   }
 
-  /// Lets pods use the volumes again where they are.
+  /// Lets pods use the volumes again on their current nodes.
   func unblock(onlyOwn: Bool) async throws {
     var failure: (any Error)?
     for item in items {

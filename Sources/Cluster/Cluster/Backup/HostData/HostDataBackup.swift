@@ -57,8 +57,8 @@ struct HostDataBackup {
     }
   }
 
-  /// Opens all files while none is added or removed. Their writers only append to them or replace
-  /// them, so the copy is one that a crash could have left.
+  /// Opens all files, and retries if any is added or removed meanwhile. Their writers only append
+  /// to them or replace them, so the copy is crash-consistent.
   private func open(_ data: HostData, in root: String) throws -> [File] {
     for _ in 0..<Self.attemptsMax {
       do throws(Errno) {
@@ -76,7 +76,8 @@ struct HostDataBackup {
     throw CommandError("the files in \(root) keep changing")
   }
 
-  /// The history's manifest is first, because it must not refer to later parts of the segments.
+  /// The history's manifest comes first, so that it does not refer to data that the copied segments
+  /// lack.
   private func fileNames(of data: HostData, in root: String) throws(Errno) -> [String] {
     var (names, pending): ([String], [String]) = ([], try Files.list(root))
     while let name = pending.popLast() {
@@ -110,7 +111,7 @@ extension HostData {
 }
 
 extension BackupArchive {
-  /// Omits a directory whose copy failed halfway.
+  /// The host data in the archive, except directories that were only partly copied.
   var hostData: [HostData] {
     Set(entries.compactMap { HostData(entry: $0.path) })
       .filter { data in !omittedHostData.contains { $0.hasPrefix(bytes: "\(data):") } }

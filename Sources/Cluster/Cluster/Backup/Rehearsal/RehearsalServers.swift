@@ -34,7 +34,7 @@ final class RehearsalServers {
     plan.apiServerFlags = plan.apiServerFlags.map {
       $0.hasPrefix(bytes: "--audit-log-path=") ? "--audit-log-path=/dev/null" : $0
     }
-    // A restore asks for such a file, so only the rest of the backup is checked.
+    // A restore prompts for missing flag files, so only the rest of the backup is checked.
     if !rehearsal.archive.missingFlagFiles(of: plan).isEmpty { plan.apiServerFlags = [] }
     (self.plan, self.rehearsal) = (plan, rehearsal)
   }

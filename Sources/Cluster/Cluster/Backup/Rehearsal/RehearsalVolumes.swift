@@ -61,7 +61,7 @@ private final class TarListing {
     do throws(Errno) {
       try input?.write(bytes)
     } catch {
-      // The exit code says why tar has stopped reading.
+      // The exit code reports why tar stopped reading.
       if error != .brokenPipe { throw error }
     }
   }

@@ -17,7 +17,7 @@ struct Reconnection {
   private var client: BootstrapClient { BootstrapClient(directory: directory, loop: loop) }
 
   /// Implements `keelson up --server`. Pods keep running unless the host's member or its overlay is
-  /// outdated. The start gets the server's API virtual IP.
+  /// outdated. Copies the server's API virtual IP into `start`.
   func run(_ values: FlagValues, start: inout ClusterStart) async throws {
     guard values.isGiven("server") else { return }
     let server = String(values.text("server").trimmingPrefix("https://").prefix { $0 != ":" })

@@ -5,11 +5,11 @@ import EventLoop
 import JSON
 import Linux
 
-/// The message by which a restored host informs the servers that it has replaced.
-/// `RestoreConflict` decides whether they stop.
+/// The message that a restored host sends to the servers that it replaces. `RestoreConflict`
+/// decides whether they stop.
 ///
-/// The message only names the restored host. Its receiver verifies that host's certificate against
-/// the CA, and asks it whether the receiver is still part of the cluster.
+/// The message only names the restored host. The receiver verifies that host's certificate against
+/// the CA, and then queries whether it is still part of the cluster.
 struct RestoreNotice {
   let directory: ClusterDirectory
   let loop: EventLoop
@@ -38,7 +38,8 @@ struct RestoreNotice {
     return replaced.addresses.isEmpty ? nil : .seconds(1)
   }
 
-  /// Returns true if this host keeps running although the restored cluster has no place for it.
+  /// Handles a notice. Returns true if this host keeps running although it is not part of the
+  /// restored cluster.
   func receive(_ body: JSONValue, logger: Logger) async throws -> Bool {
     let plan = try ClusterPlan.existing(in: directory)
     guard plan.roles.isServer, try RestoreConflict(in: directory).replacedBy == nil,

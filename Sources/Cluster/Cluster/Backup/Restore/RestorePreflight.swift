@@ -7,7 +7,7 @@ import Linux
 import Netlink
 import NetworkModel
 
-/// The checks of the host and its network before a restore changes anything.
+/// The checks of the host and its network that run before a restore changes anything.
 struct RestorePreflight {
   let archive: BackupArchive
   let target: RestoreTarget

@@ -96,7 +96,8 @@ struct RestoreTarget {
     return history
   }
 
-  /// `previous` is this host if `isExistingHost` is set, and otherwise the host that wrote the backup.
+  /// `previous` is this host if `isExistingHost` is set, and otherwise the host that wrote the
+  /// backup.
   private static func host(_ values: FlagValues, after previous: Host, isExistingHost: Bool) throws
     -> Host
   {

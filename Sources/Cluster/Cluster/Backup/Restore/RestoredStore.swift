@@ -23,7 +23,8 @@ struct RestoredStore {
     return snapshot * UInt64(plan.members.count + 1) + (64 << 20)
   }
 
-  /// Builds each member's draft. It leaves the current data as it is, so members can be running.
+  /// Builds each member's data in a staging directory. The current data is unchanged, so members
+  /// can be running.
   func prepare(currentRevision: Int64?) throws {
     let temporaryKey = directory.run + "/restore.key"
     // If it cannot be removed, the next restore replaces it.
@@ -79,7 +80,8 @@ struct RestoredStore {
     ] + (keyFile.map { ["--encryption-key-file", $0] } ?? [])
   }
 
-  /// Returns a file without a name. The snapshot of an encrypted store never reaches the disk.
+  /// Returns the snapshot in an unlinked file. The snapshot of an encrypted store is never written
+  /// to disk.
   private func extractSnapshot() throws -> FileDescriptor {
     if isEncrypted {
       var contents = ByteBuffer()

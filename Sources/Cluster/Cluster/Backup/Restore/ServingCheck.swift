@@ -5,7 +5,7 @@ import EventLoop
 import Linux
 import StoreClient
 
-/// The check whether a server's cluster has a quorum and a connected node, for `RestoreConflict`.
+/// Checks whether a server's cluster has a quorum and a connected node, for `RestoreConflict`.
 struct ServingCheck {
   let directory: ClusterDirectory
   let loop: EventLoop

@@ -21,7 +21,8 @@ struct S3Backup {
     client = try S3Client(S3Flags.access(values))
   }
 
-  /// Writes the archive to a temporary file, and uploads it. A prefix gets a name with the time.
+  /// Writes the archive to a temporary file and uploads it. If the URL is a prefix, a timestamped
+  /// name is appended.
   func write(_ backup: ClusterBackup, includingVolumes: Bool) async throws -> BackupArchive {
     let format: BackupSeries.Format = backup.passphrase == nil ? .archive : .encryptedArchive
     let name = "keelson-\(Machine.wallTime().basicFormat)\(format.rawValue)"
@@ -64,7 +65,7 @@ struct S3Backup {
     return try BackupSource(path: file.procPath, name: source.description)
   }
 
-  /// A file without a name disappears with this process, and so do the keys in it.
+  /// The file is unlinked, so it and the keys in it are removed when this process exits.
   private static func temporaryFile(in directory: String) throws -> FileDescriptor {
     let path = "\(directory)/keelson-\(Hex.encode(SecureRandom.bytes(8)))"
     do throws(Errno) {

@@ -45,7 +45,7 @@ struct S3Client {
   private static let firstContactAttemptsMax = 5
   private static let retryPeriod = Duration.seconds(300)
   private static let backoff = Backoff(first: .milliseconds(250), longest: .seconds(8))
-  /// It also limits the time for sending one part.
+  /// The request timeout, which also limits the time for sending one part.
   private static let timeout = Duration.seconds(120)
   private static let documentBytesMax = 16 << 20
 
@@ -93,7 +93,8 @@ struct S3Client {
     }
   }
 
-  /// Repeats `attempt` after temporary failures. The limits start again when it has made progress.
+  /// Retries `attempt` after temporary failures. The retry limits are reset whenever it makes
+  /// progress.
   private func retrying<Value>(_ attempt: (_ progress: inout Int) throws -> Value) throws -> Value {
     var random = PRNG(seed: Machine.randomWord())
     var (progress, failures, since) = (0, 0, Machine.now())

@@ -60,12 +60,12 @@ struct BackupDirectory {
 }
 
 extension ClusterDirectory {
-  /// The default directory for automatic backups. It counts among `foreignPaths`, so that a purge
-  /// keeps it if it is older than the cluster.
+  /// The default directory for automatic backups. It is one of the `foreignPaths`, so a purge keeps
+  /// it if it is older than the cluster.
   var backups: String { path + "/backups" }
 
-  /// Decides whether a purge keeps the backups, and prints the result. `isForced` keeps them in any
-  /// case. Otherwise, a user at a terminal is asked.
+  /// Returns whether a purge keeps the backups, and prints the result. `isForced` always keeps
+  /// them. Otherwise, an interactive user is prompted.
   func keepsBackupsInPurge(isForced: Bool, steps: StepPrinter) -> Bool {
     guard let names = try? Files.list(backups), !names.isEmpty else { return false }
     var keepsBackups = isForced

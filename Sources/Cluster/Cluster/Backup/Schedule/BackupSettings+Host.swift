@@ -14,8 +14,8 @@ extension BackupSettings {
     return settings
   }
 
-  /// Throws if the backup would be plain although the store may be encrypted. A host without a
-  /// member has no store encryption key, so it asks the store hosts.
+  /// Throws if the backup would be unencrypted although the store may be encrypted. A host without
+  /// a member has no store encryption key, so it queries the store hosts.
   func requireEncryptionOfStore(_ access: StoreAccess) async throws {
     guard passphrase == nil, access.plan.members.isEmpty else { return }
     let (plan, endpoint) = (

@@ -12,7 +12,8 @@ struct StoredBackupSettings {
 
   private static let key = Bytes(BackupSettings.key)
 
-  /// Without a quorum, reads a member's own copy, because a backup matters most at that time.
+  /// Reads the settings. Without a quorum, it falls back to a serializable read, because backups
+  /// matter most then.
   init(from access: StoreAccess) async throws {
     let store = HostStore(try access.client())
     let entry = try await store.closing {

@@ -14,7 +14,7 @@ final class BackupTimer {
 
   /// Replacing this file in the `run` directory makes the supervisor check the schedule at once.
   static let triggerName = "backup-settings-changed"
-  /// A cluster that has just started needs the processor, and a new one has nothing to lose yet.
+  /// A cluster that has just started needs the CPU, and a new cluster has no data to lose yet.
   private static let firstDelay = Duration.seconds(300)
   private static let interval = Duration.seconds(60)
 
@@ -29,7 +29,7 @@ final class BackupTimer {
     schedule(after: Self.interval)
     do {
       guard try ClusterPlan.read(directory)?.roles.contains(.controlPlane) == true else { return }
-      // That is this program, also after its file was replaced.
+      // This path refers to the running program even after its file is replaced.
       var program = ProcessSpecification("/proc/self/exe")
       program.arguments = ["keelson", "backups", "__scheduled", "--dir", directory.path]
       program.descriptors = [nil, StandardStream.error.rawValue, StandardStream.error.rawValue]

@@ -8,7 +8,7 @@ import JSON
 import Linux
 import StoreClient
 
-/// Performs the decision of `BackupSchedule` on a control plane host, and publishes the result.
+/// Runs the action that `BackupSchedule` chooses on a control plane host, and publishes the result.
 struct ScheduledBackup {
   let plan: ClusterPlan
   let directory: ClusterDirectory
@@ -24,7 +24,7 @@ struct ScheduledBackup {
   /// Takes a backup if one is due or `isForced`. Returns nil if it took none. A forced backup waits
   /// for a running one.
   func run(isForced: Bool) async throws -> BackupRecord.Success? {
-    // The restore has yet to pause the uploads.
+    // An unfinished restore has not paused the uploads yet.
     try directory.requireNoRestore()
     let lock = try Files.open(lockFile, [.write, .create])
     defer { extendLifetime(lock) }
@@ -44,7 +44,7 @@ struct ScheduledBackup {
       return success
     } catch {
       schedule.fail("\(error)", now: Machine.wallTime())
-      // The disk may be full. The error that is thrown matters more.
+      // The disk may be full. The original error is more important than this one.
       try? save(schedule)
       await lastRun.finish(hasSucceeded: false)
       await publish(schedule.record)
@@ -70,7 +70,7 @@ struct ScheduledBackup {
   /// While a backup runs, the saved state describes it as interrupted.
   var isRunning: Bool { (try? Files.open(lockFile, .read).tryLock(exclusive: false)) == false }
 
-  /// The state of this host, which a damaged or missing file resets.
+  /// Returns this host's saved schedule state, or a new state if the file is missing or corrupt.
   func savedSchedule() -> BackupSchedule {
     let saved = BackupSchedule(try? JSONValue(parsing: Files.read(stateFile)))
     if let saved, saved.record.host == plan.hostName { return saved }
@@ -126,7 +126,8 @@ struct ScheduledBackup {
     return success
   }
 
-  /// Returns nil if the store is down. That is no failed backup, because none may be due.
+  /// Returns nil if the store is down. This does not count as a failed backup, because none may be
+  /// due.
   private func readSettings(isForced: Bool) async throws -> StoredBackupSettings? {
     do {
       return try await StoredBackupSettings(from: access)

@@ -35,7 +35,8 @@ struct StoredBackupRun {
     return response.succeeded
   }
 
-  /// After a failure, the previous turn counts again, so that another host tries.
+  /// Records the result. After a failure, restores the previous `VolumeBackupRun`, so that another
+  /// host retries.
   func finish(hasSucceeded: Bool) async {
     guard var ownRun else { return }
     ownRun.isFinished = true

@@ -18,7 +18,7 @@ struct AgentVolumeClient: VolumeBackupSource {
 
   private static let responseTimeout = Duration.seconds(10)
   private static let stallTimeout = Duration.seconds(120)
-  /// It covers the node's local copy, or the wait for the backup of another host.
+  /// Long enough for the node's local copy, or for waiting on another host's backup.
   private static let copyTimeout = Duration.seconds(3600)
 
   /// The part of a response that has been received.

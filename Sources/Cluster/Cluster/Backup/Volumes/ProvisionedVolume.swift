@@ -5,7 +5,7 @@ import JSON
 import Objects
 import StoreClient
 
-/// A change of the node of a PersistentVolume that Keelson has provisioned.
+/// An editable copy of a PersistentVolume that Keelson provisioned, used to change its node.
 struct ProvisionedVolume {
   var json: JSONObject
   /// The size that the claim requests. During an expansion, it is above the volume's capacity.

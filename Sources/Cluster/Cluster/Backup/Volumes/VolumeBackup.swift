@@ -155,7 +155,7 @@ extension OmittedVolumes {
 }
 
 extension ClusterBackup {
-  /// `replacesCopy` says that the archive will replace one at another location than `path`.
+  /// `replacesCopy` indicates that the archive will replace a copy at a location other than `path`.
   func write(to path: String, includingVolumes: Bool, replacesCopy: Bool = false) async throws
     -> BackupArchive
   {

@@ -9,7 +9,8 @@ import ReconcilerKit
 import Registry
 import StoreClient
 
-/// Points a PersistentVolume to its restored data, and has its pods replaced on that node.
+/// Points a PersistentVolume to its restored data, and deletes its pods so that they are recreated
+/// on that node.
 struct VolumeRelocation {
   let volume: String
   let node: String

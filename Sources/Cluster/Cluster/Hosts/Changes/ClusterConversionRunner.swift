@@ -137,7 +137,7 @@ struct ClusterConversionRunner {
     try Files.replace(directory.clusterFile, with: plan.encoded)
   }
 
-  /// Their directories stay, because they may hold released volumes.
+  /// Deletes the Nodes. Their directories are kept, because they may contain released volumes.
   private func deleteNodes(_ names: [String], in plan: ClusterPlan) async throws {
     let store = try store(of: plan)
     try await store.closing {

@@ -7,7 +7,7 @@ struct HostChangeOptions {
   private(set) var address: IPv4Address?
   private(set) var roles: HostRoles?
   private(set) var token: JoinToken?
-  /// The new API virtual IP. The inner nil stands for none.
+  /// The new API virtual IP. The outer nil means no change, and the inner nil removes the address.
   var apiAddress: IPv4Address??
 
   static func declare(in flags: inout FlagSet) {

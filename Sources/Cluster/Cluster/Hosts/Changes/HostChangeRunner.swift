@@ -210,7 +210,7 @@ struct HostChangeRunner {
           && RunningCommand(processes.process(row.name))?.hasSameFlags(of: row) == true
     }
     try directory.withFilesLocked { try files.write(retainedTable, of: new) }
-    // The supervisor forgets the missing rows when it restarts.
+    // The supervisor drops the missing rows when it restarts.
     if let supervisor = try processes.supervisor() { try processes.signal(supervisor, .hangUp) }
     let stopped = currentTable.rows.filter { retainedTable[$0.name] == nil }
     for row in stopped where row.isPod {

@@ -9,8 +9,8 @@ import Objects
 import StoreClient
 
 extension HostStore {
-  /// Gives a host's store member and record the address and roles of `desired`, and returns the
-  /// record. The caller has authorized the change. It can be repeated after an interruption.
+  /// Changes a host's store member and record to the address and roles of `desired`, and returns
+  /// the record. The caller must have authorized the change. Safe to repeat after an interruption.
   func change(
     to desired: Host, in plan: ClusterPlan, historyIn directory: ClusterDirectory, loop: EventLoop
   ) async throws -> Host {
@@ -41,7 +41,7 @@ extension HostStore {
     return try await update(decide)
   }
 
-  /// The store itself refuses a change that would lose quorum.
+  /// Updates or removes the host's member. The store rejects a change that would lose quorum.
   private func changeMember(of current: Host, to desired: Host) async throws {
     guard let member = try await members(for: current).entry else { return }
     let url = ClusterPlan.Member(of: desired).peerURL(at: desired.address)
@@ -58,7 +58,7 @@ extension HostStore {
     }
   }
 
-  /// The store adds no member while another one is down.
+  /// Throws if a member is down, because the store cannot add a member then.
   private func requireAllMembers(_ access: StoreAccess) async throws {
     for member in try await client.memberList().members where !member.clientURLs.isEmpty {
       let store = HostStore(try access.client(member.clientURLs, timeout: .seconds(2)))

@@ -8,19 +8,19 @@ import NodeAgent
 import NodeAgentCore
 import StoreClient
 
-/// Keeps one host in step with its cluster. It watches the hosts and the CAs in the store, and
-/// makes the host's files and processes agree with them.
+/// Keeps one host in sync with its cluster. It watches the hosts and the CAs in the store, and
+/// reconciles the host's files and processes with them.
 ///
 ///     watch of /cluster/ --> servers.json, authorities.json --\
 ///     clock ---------------------------------------------------+--> certificates, command lines
 ///
-/// The second step goes by the files alone, so it works without the store too.
+/// The second stage depends only on the files, so it also works without the store.
 actor HostAgent: LoopActor {
   nonisolated let loop: EventLoop
   private let directory: ClusterDirectory
   private let logger: Logger
   private let updatePeers: VirtualIPElector.PeerUpdate?
-  /// Within these times of the wall clock the certificates need no look.
+  /// The wall clock range in which the certificates need no check.
   private var certificateIdlePeriod: Range<WallTime>?
   private var isStoppingHost = false
   private var latestRecords: ClusterRecords?
@@ -29,7 +29,7 @@ actor HostAgent: LoopActor {
   private var nextSettingsAttempt = Machine.now()
   private var lastErrors: [Job: String] = [:]
   private var standby = StandbyDecision()
-  /// These jobs have had news since they last began.
+  /// The jobs that were triggered since their last run started.
   private var triggeredJobs: Set<Job> = []
   private var sleepers: [Job: (continuation: CheckedContinuation<Void, Never>, timer: LoopTimer?)] =
     [:]
@@ -48,14 +48,15 @@ actor HostAgent: LoopActor {
     case servingCheck = "record that the cluster is serving"
     case standbyMonitor = "check whether the monitor needs a standby"
 
-    /// The others also fail while another host is down, which has its own finding.
+    /// Whether a persistent failure is reported as a problem. The other jobs also fail while
+    /// another host is down, which is reported separately.
     var isReported: Bool { [.certificates, .processes, .nodeLabel].contains(self) }
   }
 
-  /// Timers do not count a suspension and do not follow a clock that is set, so the clock is read
-  /// this often.
+  /// The interval between checks of the wall clock. Timers ignore system suspension and clock
+  /// adjustments.
   private static let pollInterval = Duration.seconds(10)
-  /// Somebody may have removed a file.
+  /// The longest time between certificate checks, because a file may have been removed.
   private static let idlePeriodMax = Duration.seconds(3600)
   private static let retryDelay = Duration.seconds(2)
   /// A job that has failed for this long is reported as a problem.
@@ -71,14 +72,14 @@ actor HostAgent: LoopActor {
     self.updatePeers = updatePeers
   }
 
-  /// Works until the process ends.
+  /// Runs all jobs until the process exits.
   func run() async {
     await withDiscardingTaskGroup { group in
       for job in Job.allCases { group.addTask { await self.runJob(job) } }
     }
   }
 
-  /// A failure that lasts is logged once.
+  /// Runs a job repeatedly. A persistent failure is logged once.
   private func runJob(_ job: Job) async {
     var failingSince: Instant?
     while true {
@@ -107,7 +108,7 @@ actor HostAgent: LoopActor {
     }
   }
 
-  /// Returns after how long the job is to be done again; nil waits for news.
+  /// Runs a job once. Returns the delay before the next run, or nil to wait for a trigger.
   private func perform(_ job: Job, isTriggered: Bool) async throws -> Duration? {
     switch job {
     case .storeWatch:
@@ -159,7 +160,8 @@ actor HostAgent: LoopActor {
 
   // MARK: - The store
 
-  /// Returns when the store's members have changed, which takes a new client.
+  /// Watches the cluster records. Returns when the store's members have changed, which requires a
+  /// new client.
   private func watchStore() async throws {
     let plan = try ClusterPlan.existing(in: directory)
     let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
@@ -183,7 +185,7 @@ actor HostAgent: LoopActor {
     }
     var request = WatchCreateRequest(
       prefix: ClusterRecords.prefix, startRevision: records.revision + 1)
-    // A watch that is told where it stands goes on behind a compaction.
+    // Progress notifications let the watch resume after a compaction.
     request.progressNotify = true
     var batches = client.watch(request).makeAsyncIterator()
     while try ClusterPlan.existing(in: directory).endpoints == plan.endpoints,
@@ -219,7 +221,7 @@ actor HostAgent: LoopActor {
     return .zero
   }
 
-  /// What the current watch has written to the host's files.
+  /// The state that the current watch has written to the host's files.
   private struct SavedState {
     var servers: HostList?
     var authorities: SharedCAs?
@@ -345,7 +347,7 @@ actor HostAgent: LoopActor {
       .milliseconds(max(100, idlePeriod.upperBound.milliseconds - now.milliseconds)))
   }
 
-  /// Returns when something is due next.
+  /// Renews certificates and advances CA rotations. Returns the time at which more work is due.
   private func syncCertificates(at now: WallTime) async throws -> WallTime {
     let plan = try ClusterPlan.existing(in: directory)
     let syncCertificates = HostCertificateSync(plan: plan, directory: directory, loop: loop)

@@ -24,7 +24,7 @@ extension Command {
 
   private static func serve(_ directory: ClusterDirectory) throws {
     let (loop, logger) = (try EventLoop(), Logger("keeper"))
-    // Before any other thread runs: it must not take the signals.
+    // Set this up before any other thread starts, so that no other thread receives the signals.
     let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in loop.stop() }
     try loop.respondToLivenessProbes()
     Signal.pipe.ignore()

@@ -6,12 +6,12 @@ import EventLoop
 import Linux
 import Netlink
 
-/// The API's address on this host's device.
+/// The API virtual IP on this host's network interface.
 struct APIVirtualIP {
   let address: IPv4Address
   private let hostAddress: IPv4Address
 
-  /// Fails for a host that never has it.
+  /// Fails for a host that cannot hold the virtual IP.
   init?(_ membership: HostMembership) {
     guard let address = membership.apiAddress, membership.host.roles.contains(.controlPlane) else {
       return nil
@@ -50,12 +50,13 @@ struct APIVirtualIP {
   }
 }
 
-/// Runs an `AddressElection`. Claims are sent by UDP, sealed with the cluster's key.
+/// Runs the `AddressElection` for the API virtual IP. Claims are sent over UDP, encrypted with the
+/// cluster key.
 ///
-/// It has a thread of its own. The host agent blocks on file locks and disk syncs, and after a
-/// second without claims another host takes the address, which resets every client's connection.
+/// It has its own thread, because the host agent blocks on file locks and disk syncs. After a
+/// second without claims, another host takes over the address, which resets all client connections.
 final class VirtualIPElector {
-  /// The other control hosts.
+  /// The other control plane hosts.
   private var peers: [IPv4Address]
   private let virtualIP: APIVirtualIP
   private let key: SymmetricKey
@@ -68,24 +69,25 @@ final class VirtualIPElector {
   private var detector: AddressConflictDetector?
   private var isReady: Bool
   private var isProbing = false
-  /// When the API server last had the store.
+  /// The last time at which the API server could reach the store.
   private var lastStoreContact = Machine.now()
-  /// Ticks since the address last came or went.
+  /// The number of ticks since the address was last acquired or released.
   private var ticks = 0
   private var lastError: Errno?
   private var detectorFailure: Errno?
 
   private static let context = Bytes("claim")
-  /// The API server is asked, and the neighbours are told again, after this many ticks.
+  /// The number of ticks between API server probes, and between ARP announcements.
   private static let ticksPerProbe = 5
   private static let ticksPerLinkCheck = 50
-  /// An API server without the store counts as ready for this long, which outlasts an election.
+  /// How long an API server that cannot reach the store still counts as ready. It is longer than a
+  /// leader election.
   private static let storeGracePeriod = Duration.seconds(8)
 
-  /// Tells the election the addresses of the other control hosts. Any thread may call it.
+  /// Updates the addresses of the other control plane hosts. Any thread may call it.
   typealias PeerUpdate = @Sendable ([IPv4Address]) -> Void
 
-  /// Starts the election. Returns nil for a host that never has the address.
+  /// Starts the election. Returns nil for a host that cannot hold the virtual IP.
   static func start(_ plan: ClusterPlan, directory: ClusterDirectory, logger: Logger) throws
     -> PeerUpdate?
   {
@@ -111,7 +113,7 @@ final class VirtualIPElector {
     (self.virtualIP, self.loop, self.logger) = (virtualIP, loop, logger)
     key = try .ofControlPlaneHost(in: directory)
     peers = plan.otherServers(with: .controlPlane).map(\.address)
-    // A restart of the host agent must not cost the clients their connections.
+    // Keep the address across a restart of the host agent, so that clients stay connected.
     isReady = try virtualIP.isAssigned
     election = AddressElection(localAddress: hostAddress, isHolder: isReady, now: Machine.now())
     port = try UDPPort(try DatagramSocket.bind(to: Self.socketAddress(hostAddress)), loop: loop) {
@@ -137,7 +139,7 @@ final class VirtualIPElector {
       claim = $0.tick(isReady: isReady, others: peers, now: Machine.now())
     }
     if let claim { send(claim) }
-    // An announcement may be lost, so the first ones follow each other closely.
+    // An announcement may be lost, so the first ones are sent on every tick.
     if ticks < Self.ticksPerProbe || ticks.isMultiple(of: Self.ticksPerProbe) { syncAddress() }
     if !isReady || election.hasConflict || ticks.isMultiple(of: Self.ticksPerProbe) {
       probeAPIServer()
@@ -179,7 +181,7 @@ final class VirtualIPElector {
 
   private func syncAddress() {
     do throws(Errno) {
-      // If a partition also blocks ARP, clients must prefer a holder that has the store.
+      // If a partition also blocks ARP, clients must prefer a holder that can reach the store.
       let announces = isReady || ticks < Self.ticksPerProbe
       if election.isHolder {
         try virtualIP.assign(announces: announces)
@@ -204,7 +206,7 @@ final class VirtualIPElector {
     let sealed = key.seal(
       Bytes("\(claim.holder) \(claim.isReady ? "ready" : "unready")"), context: Self.context)
     for other in peers {
-      // An unreachable host detects that itself.
+      // Send errors are ignored, because an unreachable host notices the missing claims itself.
       _ = try? port?.send(sealed, to: Self.socketAddress(other))
     }
   }

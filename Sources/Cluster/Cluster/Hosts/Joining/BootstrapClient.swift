@@ -8,26 +8,26 @@ import JSON
 import Linux
 import Transport
 
-/// Calls the registrars of a cluster for this host.
+/// The client by which this host calls the cluster's bootstrap servers.
 struct BootstrapClient {
   let directory: ClusterDirectory
   let loop: EventLoop
 
-  /// A registrar whose certificate a token's pin vouches for.
+  /// A bootstrap server whose CA has been verified against a token's pin.
   struct PinnedServer {
     let address: IPv4Address
     fileprivate let tls: TLSContext
   }
 
   private static let timeout = Duration.seconds(10)
-  /// Certificates are valid from an hour before their making, but leases and tokens go by the
-  /// minute.
+  /// Certificates are backdated by an hour, but leases and tokens need clocks that agree within
+  /// minutes.
   private static let clockSkewMax = Duration.seconds(300)
 
   // MARK: - With a token
 
-  /// Fetches the CA without believing anybody, and takes it only if the token pins it. Nothing
-  /// secret is sent before that.
+  /// Fetches the CA over an unverified connection, and accepts it only if it matches the token's
+  /// pin. No secret is sent before that.
   func discover(at name: String, for token: JoinToken) async throws -> PinnedServer {
     let response = try await send(.discover, [:], to: name, try Self.unverifiedTLS())
     let offered = try Certificate.all(inPEM: Bytes(response["authorities"]?.string ?? ""))
@@ -63,7 +63,7 @@ struct BootstrapClient {
     return address
   }
 
-  /// Makes the call `settings`, or with a key the call `join`.
+  /// Sends the `settings` call, or the `join` call if a key is given.
   func requestJoin(
     as host: Host, by token: JoinToken, key: PrivateKey?, at server: PinnedServer
   ) async throws -> JSONValue {
@@ -78,7 +78,7 @@ struct BootstrapClient {
 
   // MARK: - With the host's certificate
 
-  /// Replaces all of the host's certificates and their key, and returns their number.
+  /// Renews all of the host's certificates with a new key, and returns their number.
   func renew(_ plan: ClusterPlan) async throws -> Int {
     try await renew(plan, replacesCAs: false).count
   }
@@ -97,7 +97,7 @@ struct BootstrapClient {
     return (try save(credentials, for: key, of: plan), credentials)
   }
 
-  /// Returns the versions of the control hosts that answer.
+  /// Returns the versions of the control plane hosts that respond.
   func versions(_ plan: ClusterPlan) async throws -> [String] {
     let tls = try TLSContext(
       .client(trustedFile: plan.caBundlePath(.storeNodes, in: directory), protocols: ["http/1.1"]))
@@ -107,7 +107,7 @@ struct BootstrapClient {
         let response = try await send(.discover, [:], to: "\(server.address)", tls)
         versions.append(response["version"]?.string ?? "")
       } catch is CommandError {
-        // A host that is off serves nobody.
+        // An unreachable host serves no clients, so its version does not matter.
         continue
       }
     }
@@ -118,7 +118,8 @@ struct BootstrapClient {
     _ = try await callAnyServer(.leave, [:], plan)
   }
 
-  /// Has this host's record changed, and returns the response. Other roles require a token.
+  /// Requests a change of this host's record, and returns the response. A change of roles requires
+  /// a token.
   func change(to host: Host, token: JoinToken?, _ plan: ClusterPlan) async throws -> JSONValue {
     let body: JSONValue = [
       "host": host.json, "token": token.map { .string("\($0)") } ?? .null,
@@ -220,10 +221,11 @@ struct BootstrapClient {
     connectTimeout: Duration? = nil
   ) async throws -> JSONValue {
     let endpoint = "\(host):\(HostMembership.hostAgentPort)"
-    // Looking a name up blocks.
+    // Name resolution blocks, so it needs a worker thread.
     let workers = SocketHost(host) == nil ? try WorkerPool(threads: 1) : nil
     var settings = ChannelSettings(tls: tls, workers: workers)
-    // `up` makes the call `registration` while the cluster may be down.
+    // Use a short timeout, because `up` sends the `registration` call while the cluster may be
+    // down.
     settings.connectTimeout =
       connectTimeout ?? .seconds(call == .registration || call == .restored ? 1 : 3)
     let response: HTTPResponse

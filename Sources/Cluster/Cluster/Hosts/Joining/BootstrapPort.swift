@@ -7,8 +7,8 @@ import JSON
 import Linux
 import Transport
 
-/// Serves a `BootstrapServer` over HTTPS. A client needs no certificate, and one that has ended
-/// counts too.
+/// Serves a `BootstrapServer` over HTTPS. Client certificates are optional, and expired ones are
+/// accepted.
 final class BootstrapPort: HTTPServerDelegate {
   private let bootstrapServer: BootstrapServer
   private let loop: EventLoop
@@ -29,7 +29,7 @@ final class BootstrapPort: HTTPServerDelegate {
       trustedFile: plan.caBundlePath(.storeNodes, in: directory), protocols: ["http/1.1"])
     settings.verification = .ifGiven
     settings.ignoresDates = true
-    // Each call checks the host list, and a removed host has to learn of its removal here.
+    // Each call checks the host list, and a removed host must be able to learn of its removal here.
     settings.ignoresDenyList = true
     var limits = HTTPServerLimits()
     limits.bodyBytesMax = Self.bodyBytesMax
@@ -62,10 +62,10 @@ final class BootstrapPort: HTTPServerDelegate {
   }
 
   func requestClosed(on stream: HTTPStreamID) {
-    // Its answer is dropped when it comes.
+    // The response is discarded when it is ready.
   }
 
-  // MARK: - No calls
+  // MARK: - gRPC (unsupported)
 
   func callOpened(_ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer)
     -> CallAdmission

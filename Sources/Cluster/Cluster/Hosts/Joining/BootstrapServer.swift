@@ -11,37 +11,39 @@ import NodeNetworkCore
 import StoreClient
 import Transport
 
-/// The calls of a registrar. Each is a POST of JSON to `/v1/NAME`, and a refusal is `{"error":
+/// The calls of a bootstrap server. Each is a JSON POST to `/v1/NAME`, and an error is `{"error":
 /// TEXT}`.
 enum BootstrapCall: String {
-  /// Anybody gets the CA, to hold it against a token's pin.
+  /// Returns the CA to any client, which checks it against a token's pin.
   case discover
-  /// A host with a token gets the cluster's settings, to see whether it meets them.
+  /// Returns the cluster's settings to a host with a token, for its preflight checks.
   case settings
-  /// A host with a token gets its record, its certificates and the CAs.
+  /// Returns a record, certificates and the CAs to a host with a token.
   case join
-  /// A host with its certificate, expired or not, gets new ones. A node that a restored store does
-  /// not list is registered again.
+  /// Issues new certificates to a host with a certificate, even an expired one. Registers a node
+  /// again if a restored store does not list it.
   case renew
-  /// A host with a certificate has itself removed.
+  /// Removes the calling host, which must have a certificate.
   case leave
-  /// A host with a certificate changes its address, or with a token also its roles.
+  /// Changes the address of a host with a certificate. Changing its roles also requires a token.
   case change
-  /// A host with a certificate asks whether it was removed, and whether the store has its member.
+  /// Reports whether a host with a certificate was removed, and whether the store has its member.
   case registration
-  /// A host with a certificate sends a `RestoreNotice`. Every host accepts this call.
+  /// Delivers a `RestoreNotice` from a host with a certificate. Every host accepts this call.
   case restored
-  /// A host with a certificate gets the cluster settings, if it may apply them now.
+  /// Returns the cluster settings to a host with a certificate, if it may apply them now.
   case lockSettings = "lock-settings"
-  /// A host with a certificate stores its `HostAgentReport`, and releases the settings lock.
+  /// Stores the `HostAgentReport` of a host with a certificate, and releases the settings lock.
   case report
 
   var path: String { "/v1/" + rawValue }
 }
 
-/// Lets hosts join, and signs their certificates. Every control host's keeper has one.
+/// Admits joining hosts and signs their certificates. It runs in the host agent of every control
+/// plane host.
 ///
-/// A host sends only a public key. What its certificates say follows from its record in the store.
+/// A host sends only a public key. The contents of its certificates are derived from its record in
+/// the store.
 struct BootstrapServer: Sendable {
   let directory: ClusterDirectory
   let loop: EventLoop
@@ -288,8 +290,8 @@ struct BootstrapServer: Sendable {
     }
   }
 
-  /// Signs a host's certificates, and adds what else it needs to reach the servers. A control host
-  /// signs for itself.
+  /// Signs a host's certificates, and adds the other data that it needs to reach the servers. A
+  /// control plane host signs its own certificates.
   private func credentials(
     of host: Host, for key: PublicKey, _ localPlan: ClusterPlan, _ hostList: HostList,
     _ sharedCAs: SharedCAs?
@@ -343,6 +345,6 @@ extension HostCertificate {
 }
 
 extension JoinToken {
-  /// The store knows the secret only by this.
+  /// The hash of the secret. The store holds only this hash.
   var secretDigest: String { Hex.encode(Digest.hash(Bytes(secret), .sha256)) }
 }

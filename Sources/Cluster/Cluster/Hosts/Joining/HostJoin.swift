@@ -15,7 +15,7 @@ struct HostJoin {
   private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
 
   /// Throws if this host was removed, and registers it again if the store has lost its record. If
-  /// the cluster does not respond at once, the host agent does both later.
+  /// the cluster does not respond promptly, the host agent does both later.
   func checkRegistration() async throws {
     let store = HostStore(
       try access.client(plan.roles.isServer ? plan.otherEndpoints : nil, timeout: .seconds(2)))
@@ -54,7 +54,7 @@ struct HostJoin {
     let store = HostStore(try access.client(plan.otherEndpoints, timeout: .seconds(10)))
     var lastError = ""
     try await store.closing {
-      // The store takes one new member at a time, and another host may be joining.
+      // The store accepts one new member at a time, and another host may be joining.
       _ = try await loop.pollUntil(within: .seconds(20), every: .milliseconds(250)) {
         CommandError(
           "cannot add \(name) as a store (etcd) member: \(lastError)",

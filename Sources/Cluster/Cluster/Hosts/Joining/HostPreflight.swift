@@ -8,14 +8,14 @@ import NodeAgentCore
 import NodeNetwork
 import NodeNetworkCore
 
-/// Finds out whether this host can take its roles, before the cluster hears of it. All that is
-/// missing is named at once.
+/// Checks that this host can run its roles before it is registered. All problems are reported
+/// together.
 struct HostPreflight {
   let plan: ClusterPlan
   let directory: ClusterDirectory
 
-  /// Reads `--name`, `--address` and `--roles`. Without `--address` the host has the one from which
-  /// it reaches `peer`, or else the outside.
+  /// Builds the host from `--name`, `--address` and `--roles`. The default address is the source
+  /// address of the route to `peer`, or of the default route.
   static func host(_ values: FlagValues, towards peer: IPv4Address?, defaultName: String? = nil)
     throws -> Host
   {
@@ -38,8 +38,8 @@ struct HostPreflight {
     return host
   }
 
-  /// Finds the networks in which the host has its addresses. A node of a cluster with both families
-  /// takes its IPv6 address from the same device, or else from any.
+  /// Finds the subnets of the host's addresses. A dual-stack node uses an IPv6 address of the same
+  /// device, or else of any device.
   static func membership(of host: Host, in plan: ClusterPlan) throws -> HostMembership {
     let address = host.address
     var kernel = try NetlinkSocket(.route)
@@ -72,7 +72,8 @@ struct HostPreflight {
     return membership
   }
 
-  /// `peer` is a host that is in the cluster already. `running` is the host's plan before a change.
+  /// Runs the checks. `peer` is a host that is already in the cluster. `running` is the host's plan
+  /// before a change.
   func run(towards peer: IPv4Address?, changing running: ClusterPlan? = nil) throws {
     let membership = try plan.requireMembership()
     // The host agent of a host without a control plane serves its health on the bootstrap port.
@@ -209,7 +210,7 @@ extension FlagValues {
     return roles
   }
 
-  /// Returns nil where the flag is not given.
+  /// Returns nil if the flag is not set.
   func address(_ name: String) throws(BadFlag) -> IPv4Address? {
     guard isGiven(name) else { return nil }
     guard let address = IPv4Address(text(name)) else {

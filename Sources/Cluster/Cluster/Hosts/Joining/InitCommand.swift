@@ -141,7 +141,7 @@ extension ClusterPlan {
       "the address \(address) is already in use", advice: "set --api-address to an unused address")
   }
 
-  /// Creates the missing CAs, and encrypts the private keys of all with a new cluster key.
+  /// Creates the missing CAs, and encrypts all CA private keys with a new cluster key.
   func createSharedCAs(in directory: ClusterDirectory) throws {
     _ = try CertificateSync(
       plan: self, directory: directory, createsMissingCAs: true, scope: .authorities
@@ -156,7 +156,8 @@ extension ClusterPlan {
   }
 }
 
-/// A host on the link accepts or refuses a connection at once. Nothing is sent on it.
+/// Returns whether a host accepts or refuses a connection, which a host on the link does
+/// immediately. No data is sent.
 private func isAddressInUse(at address: IPv4Address, loop: EventLoop) async throws -> Bool {
   do {
     let socket = try Socket.connect(

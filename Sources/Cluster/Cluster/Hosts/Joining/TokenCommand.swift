@@ -89,7 +89,7 @@ extension Command {
   }
 }
 
-/// The tokens of a cluster, as one of its control hosts makes them.
+/// Creates and manages the cluster's join tokens on a control plane host.
 struct JoinTokenIssuer {
   let plan: ClusterPlan
   let directory: ClusterDirectory
@@ -101,7 +101,7 @@ struct JoinTokenIssuer {
     return HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
   }
 
-  /// Makes a token, and returns the line by which a host joins with it.
+  /// Creates a token, and returns the `keelson join` command that uses it.
   func joinCommand(
     roles: HostRoles, ttl requestedTTL: Duration? = nil, replacing name: String? = nil
   )

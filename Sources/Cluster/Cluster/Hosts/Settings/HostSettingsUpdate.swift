@@ -22,7 +22,7 @@ struct HostSettingsUpdate {
     (self.directory, self.loop, self.logger) = (directory, loop, logger)
   }
 
-  /// Returns the state that an attempt to apply the settings has ended in, if one was made.
+  /// Returns the resulting state if it attempted to apply the settings, and nil otherwise.
   func run(_ records: ClusterRecords) async throws -> HostAgentReport.State? {
     guard records.hostList[host.name]?.uid == host.uid else { return nil }
     let (rollout, stored) = (records.settingsRollout, records.reports[host.uid])
@@ -61,7 +61,7 @@ struct HostSettingsUpdate {
       }
   }
 
-  /// Returns nil if it is not this host's turn.
+  /// Applies the settings. Returns nil if this host may not apply them yet.
   private func apply(updating report: inout HostAgentReport) async throws -> HostAgentReport.State?
   {
     let upLock = try ClusterStart(
@@ -95,7 +95,7 @@ struct HostSettingsUpdate {
     return report.state
   }
 
-  /// Returns to the previous settings if a step fails.
+  /// Performs the steps, and rolls back to the previous settings if one fails.
   private func perform(_ steps: [AppliedSettings.Step], _ settings: ClusterSettings) async throws {
     let previousFiles = try local.files()
     var (changed, keys): (ClusterPlan, [String]) = (plan, [])

@@ -6,7 +6,7 @@ import EtcdAPI
 import JSON
 import StoreClient
 
-/// The cluster settings as the store has them. They contain registry credentials, so they are
+/// The cluster settings as stored in the store. They contain registry credentials, so they are
 /// encrypted with the key that only control plane hosts have.
 struct SealedSettings: Hashable, Sendable {
   let id: String
@@ -20,7 +20,7 @@ struct SealedSettings: Hashable, Sendable {
       .seal(Bytes(settings.json.text()), context: Self.context)
   }
 
-  /// Fails if the value is not one that `json` gives.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   init?(_ json: JSONValue?) {
     guard let id = json?["id"]?.string, let sealed = json?["sealed"]?.string.flatMap(Base64.decode)
     else { return nil }
@@ -51,7 +51,7 @@ extension ClusterRecords {
 }
 
 extension HostStore {
-  /// The time after which the lock of a host that has failed expires.
+  /// The TTL of the settings lock, which releases the lock if its holder fails.
   private static let settingsLockSeconds: Int64 = 300
 
   /// Stores changed settings under a new id, which makes every host apply them.

@@ -187,14 +187,15 @@ private struct SettingsSession {
     return try show(try await awaitHosts())
   }
 
-  /// A host that keeps the old overlay, or that has no route without one, would be cut off.
+  /// Throws if the change would disconnect a host that keeps the old overlay, or that has no route
+  /// without an overlay.
   private func checkHosts(forOverlay overlay: String) async throws {
     let health = try await ClusterObserver(plan: plan, directory: directory, loop: loop).health()
     let nodes = health.snapshot.hosts.filter { $0.roles.contains(.node) }
     guard !plan.nodeSettings.usesCNIPlugins else {
       throw CommandError("cannot change the overlay of a cluster that uses CNI plugins")
     }
-    // The releases that have test pods also know this setting.
+    // Releases that have test pods also support this setting.
     if let old = nodes.first(where: { $0.report?.hasTestPods == false }) {
       throw CommandError(
         "cannot change the overlay: \(old.name) runs an earlier release, or is only starting",

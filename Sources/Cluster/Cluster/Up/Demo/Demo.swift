@@ -13,9 +13,8 @@ import Registry
 import Schemas
 import StoreClient
 
-/// Shows on a running cluster what it does: a Deployment becomes pods on several nodes, is scaled
-/// and rolled to a new version, and goes on when a pod, the active scheduler and the store's leader
-/// go.
+/// A demo on a running cluster. It creates, scales and updates a Deployment, and then shows
+/// recovery from the loss of a pod, the active scheduler and the store's leader.
 struct Demo {
   let plan: ClusterPlan
   let directory: ClusterDirectory
@@ -57,7 +56,7 @@ struct Demo {
     printOutput(TextTable.indented.text(timings.rows), terminator: "")
   }
 
-  /// What was shown, and how long it took.
+  /// The duration of each demo step.
   struct Timings {
     private(set) var rows: [[String]] = []
 
@@ -114,7 +113,7 @@ struct Demo {
     try await showPods(access)
   }
 
-  /// Applies the manifest and waits until the Deployment is as it says.
+  /// Applies the manifest and waits until the rollout is complete.
   private func apply(_ manifest: DemoManifest, _ access: ObjectAccess) async throws -> Duration {
     let startTime = Machine.now()
     var reader = ManifestReader()
@@ -129,7 +128,8 @@ struct Demo {
     return elapsed
   }
 
-  /// As `kubectl rollout status` has it, and the old pods are gone.
+  /// Waits until the rollout is complete, as defined by `kubectl rollout status`, and the old pods
+  /// are deleted.
   private func awaitRollout(_ manifest: DemoManifest, _ access: ObjectAccess) async throws {
     let key = ObjectKey(.deployment, namespace: "default", name: DemoManifest.name)
     try await loop.pollUntil(within: Self.timeout) {
@@ -158,7 +158,7 @@ struct Demo {
     let now = Machine.wallTime()
     var rows = [table.columns.map { $0.name.uppercased() }]
     rows += try await pods(access).map { table.cells(of: $0, now: now) }
-    // Up to the node.
+    // Show the first five columns and the node.
     printOutput(TextTable.indented.text(rows.map { Array($0.prefix(5)) + [$0[6]] }), terminator: "")
   }
 

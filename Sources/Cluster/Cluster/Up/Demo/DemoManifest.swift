@@ -1,10 +1,10 @@
 import NodeAgentCore
 
-/// The manifest that the demo applies: four pods or more of a shell script.
+/// The manifest that the demo applies: a Deployment whose pods run a shell script.
 struct DemoManifest {
   static let name = "demo"
   static let image = "keelson-demo:1"
-  /// The programs of this host that the image is made of.
+  /// The host programs from which the image is built.
   static let programs = ["sh", "sleep"]
   let runtime: RuntimeClass
   let replicas: Int

@@ -42,7 +42,7 @@ struct LeaderFailoverDemo {
     return times
   }
 
-  /// Numbered writes, one after the other.
+  /// A sequence of numbered writes.
   private struct Writes {
     private(set) var acknowledged = 0
     private var times: [Instant] = []
@@ -54,7 +54,7 @@ struct LeaderFailoverDemo {
       while acknowledged < count {
         let key = Bytes("\(Self.prefix)\(acknowledged)")
         do throws(StoreError) {
-          // Repeating it is harmless: the same key gets the same value.
+          // Retrying is safe, because the same key gets the same value.
           _ = try await client.put(PutRequest(key: key, value: Bytes("\(acknowledged)")))
           acknowledged += 1
           times.append(Machine.now())

@@ -6,7 +6,7 @@ import NetworkModel
 import Reconcilers
 
 extension BalancerFlags {
-  /// Refuses a pool with addresses for which the cluster has another use.
+  /// Throws if the pool overlaps addresses that the cluster uses for another purpose.
   static func checkPool(of plan: ClusterPlan) throws(BadFlag) {
     let addresses = try Self.addresses(plan.controllerFlags[pool] ?? "")
     var used = plan.clusterRanges.map { ("the pod range", $0) }

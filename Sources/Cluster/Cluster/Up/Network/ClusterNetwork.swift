@@ -7,34 +7,35 @@ import NodeAgentCore
 import NodeNetwork
 import NodeNetworkCore
 
-/// The network of a cluster on this host: a bridge, and a namespace for each further node. One host
-/// of several has neither, since its only node is at the host's own address.
+/// The cluster network on this host: a bridge, and a network namespace for each additional node. A
+/// host of a multi-host cluster has neither, because its only node uses the host's address.
 struct ClusterNetwork {
   let bridge: NodeBridge?
   let hostAddress: IPv4Address
   let nodeRanges: [IPRange]
-  /// The host comes first. A cluster without nodes has none.
+  /// The network namespaces, with the host's first. Empty for a cluster without nodes.
   let sites: [Site]
   private let podRanges: [IPRange]
   private let serviceRanges: [IPRange]
   private let directory: ClusterDirectory
 
-  /// One network namespace, with its proxy and its name server. Both act as its first node.
+  /// One network namespace, with its proxy and DNS server. Both use the identity of its first node.
   struct Site {
-    /// The place of its first node among the cluster's.
+    /// The index of its first node among the cluster's nodes.
     let index: Int
     let nodes: [String]
-    /// There is one for each family, IPv4 first.
+    /// One address for each IP family, IPv4 first.
     let addresses: [IPAddress]
-    /// The file at which the namespace is pinned; nil for the host's.
+    /// The file at which the namespace is pinned, or nil for the host's namespace.
     let namespace: String?
-    /// Other hosts have no business with its health and metrics.
+    /// Whether other hosts can reach the address. If so, health and metrics are served only on
+    /// loopback.
     var isExposed = false
 
     var address: IPAddress { addresses[0] }
     private var healthAddress: IPAddress { isExposed ? .v4(.loopback) : address }
 
-    /// Health and metrics are served at the ports that kube-proxy and CoreDNS have.
+    /// Health and metrics use the default ports of kube-proxy and CoreDNS.
     var proxy: Daemon {
       Daemon(name: "\(nodes[0])-proxy", health: .init(healthAddress, port: 10_249))
     }
@@ -48,7 +49,7 @@ struct ClusterNetwork {
     let health: IPEndpoint
   }
 
-  /// Describes the network that the plan has, or would have if it were on.
+  /// Describes the plan's network, whether or not it is enabled.
   init(_ plan: ClusterPlan, directory: ClusterDirectory) {
     (podRanges, serviceRanges) = (plan.clusterRanges, plan.serviceRanges)
     self.directory = directory
@@ -90,12 +91,13 @@ struct ClusterNetwork {
 
   func site(of node: String) -> Site? { sites.first { $0.nodes.contains(node) } }
 
-  /// Whether the kernel holds any part of it, as it does from `create` until `remove` or a reboot.
+  /// Returns whether any part of the network exists in the kernel, which is true from `create`
+  /// until `remove` or a reboot.
   func exists() throws -> Bool {
     try Mounts.isMountPoint(directory.hostNamespace) || bridge?.owner() == .thisCluster
   }
 
-  /// Makes what is missing of it.
+  /// Creates the missing parts of the network.
   func create() throws(HostFailure) {
     guard let bridge else { return }
     try bridge.create(excluding: podRanges + serviceRanges)
@@ -105,7 +107,7 @@ struct ClusterNetwork {
     }
   }
 
-  /// Tells whether the further nodes' way out was missing.
+  /// Restores outbound connectivity for the additional nodes. Returns whether it was missing.
   func restoreEgress() throws(HostFailure) -> Bool {
     try bridge?.restoreNAT(excluding: podRanges + serviceRanges) == true
   }
@@ -116,19 +118,19 @@ struct ClusterNetwork {
       try Namespaces.within(network: namespacePath, IngressServer.remove)
       try Namespaces.within(network: namespacePath) { Result(catching: BGPSpeaker.remove) }.get()
     }
-    // Another cluster may have got the host's network since this one ran.
+    // Another cluster may have taken over the host's network since this one ran.
     if try bridge == nil || exists() && bridge?.owner() != .anotherCluster {
       try IngressServer.remove()
       try BGPSpeaker.remove()
     }
   }
 
-  /// Removes it with all that its proxies have made, none of which may run.
+  /// Removes the network and everything that its proxies created. The proxies must have exited.
   func remove() throws {
     try stopDaemons()
     guard let bridge else { return sites.isEmpty ? () : try ProxyKernel.remove() }
     if try exists(), try bridge.owner() != .anotherCluster {
-      // The rules and routes of the other sites end with their namespaces.
+      // The rules and routes of the other sites are deleted with their namespaces.
       try ProxyKernel.remove()
       for site in sites.dropFirst() { try bridge.disconnect(node: site.index) }
       try bridge.remove()
@@ -140,7 +142,7 @@ struct ClusterNetwork {
 }
 
 extension ClusterPlan {
-  /// Returns the cluster's network; nil if it goes without one.
+  /// Returns the cluster's network, or nil if it is disabled.
   func activeNetwork(in directory: ClusterDirectory) -> ClusterNetwork? {
     network.isOn ? ClusterNetwork(self, directory: directory) : nil
   }

@@ -3,11 +3,11 @@ import ClusterCore
 import Linux
 import NodeAgentCore
 
-/// Each of these lists has one range for each of the cluster's families, IPv4 first.
+/// The cluster's address ranges. Each list has one range for each IP family, IPv4 first.
 extension ClusterPlan {
   var clusterRanges: [IPRange] { Self.list(nodeSettings.clusterRange, network.ipv6?.clusterRange) }
 
-  /// The API hands out addresses of these ranges only.
+  /// The ranges from which the API allocates cluster IPs.
   var serviceRanges: [IPRange] {
     Self.list(NetworkSettings().serviceRange, network.ipv6 == nil ? nil : IPv6Plan.serviceRange)
   }
@@ -23,7 +23,8 @@ extension ClusterPlan {
     return clusterRanges.compactMap { $0.subnet(number, prefixLength: $0.family == .v4 ? 24 : 64) }
   }
 
-  /// Says which of the ranges overlap each other or a network of this host; nil where none does.
+  /// Returns a message if the ranges overlap each other or a network of this host, and nil
+  /// otherwise.
   func overlapOnThisHost() throws(Errno) -> String? {
     var kernel = try NetlinkSocket(.route)
     for (pods, services) in zip(clusterRanges, serviceRanges) {

@@ -1,10 +1,10 @@
 import Base
 import JSON
 
-/// The IPv6 addresses of a cluster that has both families. The defaults are unique local addresses
-/// (RFC 4193) that read like those of IPv4.
+/// The IPv6 ranges of a dual-stack cluster. The defaults are unique local addresses (RFC 4193) that
+/// resemble the IPv4 defaults.
 struct IPv6Plan: Hashable, Sendable {
-  /// Each node gets a /64 of it.
+  /// The pod range. Each node gets a /64 of it.
   var clusterRange = range(0x244, prefixLength: 56)
   var nodeRange = range(0x243, prefixLength: 64)
 
@@ -12,7 +12,7 @@ struct IPv6Plan: Hashable, Sendable {
 
   init() {}
 
-  /// Fails if the value is not one that `json` gives.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   init?(_ json: JSONValue) {
     guard let pods = json["clusterCIDR"]?.string.flatMap({ IPRange($0) }), pods.family == .v6,
       let nodes = json["nodeCIDR"]?.string.flatMap({ IPRange($0) }), nodes.family == .v6
@@ -24,7 +24,7 @@ struct IPv6Plan: Hashable, Sendable {
     ["clusterCIDR": .string("\(clusterRange)"), "nodeCIDR": .string("\(nodeRange)")]
   }
 
-  /// Makes fd00:10:`group`::/`prefixLength`.
+  /// Returns fd00:10:`group`::/`prefixLength`.
   private static func range(_ group: UInt128, prefixLength: UInt8) -> IPRange {
     IPRange(IPAddress(.v6, bits: 0xFD00_0010 << 96 | group << 80), prefixLength: prefixLength)
   }

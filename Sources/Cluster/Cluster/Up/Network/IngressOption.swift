@@ -8,10 +8,11 @@ import Reconcilers
 import Registry
 import StoreClient
 
-/// The flag `--ingress` of `up` and `init`. It only writes the IngressClass `keelson`, so the
-/// choice holds for all hosts, and kubectl can change it too.
+/// The `--ingress` flag of `up` and `init`. It only writes the IngressClass `keelson`, so the
+/// setting applies to all hosts and can also be changed with kubectl.
 struct IngressOption {
-  /// The labels of the nodes that are to serve; empty for all nodes, and nil for none.
+  /// The label selector of the nodes that serve Ingresses. Empty selects all nodes, and nil selects
+  /// none.
   private let selector: String?
 
   private static let key = ObjectKey(IngressClasses.kind, name: IngressClasses.builtIn)
@@ -23,7 +24,7 @@ struct IngressOption {
         + "edge=true (default: keep the current setting; off for a new cluster)")
   }
 
-  /// Returns nil where the flag is not given.
+  /// Returns nil if the flag is not set.
   init?(_ values: FlagValues) throws(BadFlag) {
     guard values.isGiven("ingress") else { return nil }
     let text = values.text("ingress")
@@ -33,7 +34,8 @@ struct IngressOption {
     case "off": selector = nil
     case "all", "on": selector = ""
     default:
-      // A bare word is a selector too, but more likely a slip such as "true" or a node's name.
+      // A bare word is a valid selector, but is more likely a mistake such as "true" or a node
+      // name.
       guard text.contains(where: "=(!/".contains) else { throw BadFlag(expectation) }
       do { _ = try LabelSelector(parsing: text) } catch {
         throw BadFlag("\(expectation): \(error)")

@@ -3,7 +3,7 @@ import CommandKit
 import Daemons
 import NodeNetworkCore
 
-/// The flags of `up` that shape the network. Nil leaves a thing as it is, or at its default.
+/// The flags of `up` that configure the network. Nil keeps the current or default value.
 struct NetworkOptions {
   let overlay: OverlayMode?
   let bgp: BGPFlags

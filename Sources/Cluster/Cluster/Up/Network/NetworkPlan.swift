@@ -2,16 +2,17 @@ import Base
 import JSON
 import NodeNetworkCore
 
-/// The network between the nodes of a cluster on this host, as its folder remembers it. The
-/// defaults are those of a cluster that is older than networks.
+/// The stored settings of the network between this host's nodes. The defaults match a cluster that
+/// was created before networking was supported.
 struct NetworkPlan: Hashable, Sendable {
-  /// Whether the cluster got its network when it last started. All else is kept either way.
+  /// Whether the network was created at the cluster's last start. The other settings are stored
+  /// either way.
   var isOn = false
-  /// This many nodes, from the first on, share the host's network namespace: the first, and those
-  /// that are older than the network. Nil until the cluster has had one.
+  /// The number of leading nodes that share the host's network namespace: the first node, and any
+  /// that predate the network. Nil until the cluster has had a network.
   var hostNodeCount: Int?
   var nodeRange = IPv4Range(IPv4Address(bits: 0x0AF3_0000), prefixLength: 24)
-  /// Nil for a cluster that has IPv4 alone.
+  /// Nil for an IPv4-only cluster.
   var ipv6: IPv6Plan?
   var overlay = OverlayMode.hostRoutes
   var bgp = BGPSettings()
@@ -24,12 +25,12 @@ struct NetworkPlan: Hashable, Sendable {
   /// The values of the DNS servers' flag `--stub-domain`.
   var stubDomains: [String] = []
 
-  /// Leaves room for `ClusterPlan.nodesMax` nodes.
+  /// The longest prefix that has enough addresses for `ClusterPlan.nodesMax` nodes.
   static let prefixLengthMax: UInt8 = 25
 
   init() {}
 
-  /// Fails if the value is not one that `json` gives.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   init?(_ json: JSONValue) {
     guard let isOn = json["isOn"]?.bool,
       let range = json["nodeCIDR"]?.string.flatMap({ IPv4Range($0) }),

@@ -7,8 +7,8 @@ import NodeAgentCore
 import NodeNetwork
 import NodeNetworkCore
 
-/// Decides whether a cluster gets its network, and makes it. A cluster that cannot have one starts
-/// all the same, with all its nodes in the host's namespace.
+/// Decides whether a cluster gets a network, and creates it. A cluster that cannot have one still
+/// starts, with all its nodes in the host's namespace.
 struct NetworkPlanning {
   let directory: ClusterDirectory
   let options: ClusterOptions
@@ -19,7 +19,8 @@ struct NetworkPlanning {
   private static let secondClusterRange = IPv4Range(
     IPv4Address(bits: 0x0AF5_0000), prefixLength: 16)
 
-  /// `record` stores the plan. It is called before the kernel changes, so that `down` finds all.
+  /// Updates the plan and creates the network. `record` saves the plan, and is called before the
+  /// kernel changes, so that `down` can clean up everything.
   func setUp(_ plan: inout ClusterPlan, record: (ClusterPlan) throws -> Void) throws {
     options.network.apply(to: &plan.network)
     try BalancerFlags.checkPool(of: plan)
@@ -101,11 +102,11 @@ struct NetworkPlanning {
     case .anotherCluster:
       try avoidFirstCluster(&plan.nodeSettings)
       return "another cluster on this host is using the bridge \(BridgeLayout.name)"
-    // The folder was removed without `down`, and this one has taken its place.
+    // The previous directory at this path was removed without `down`, so its network is stale.
     case .thisCluster: try network.remove()
     case .nobody, nil: break
     }
-    // Nodes that belong in namespaces cannot take their pods there.
+    // Running nodes cannot move their pods into network namespaces.
     if let count = plan.network.hostNodeCount, count < earlier?.nodes.count ?? 0, try isRunning() {
       return
         "the nodes were started without a cluster network; run 'keelson down', then 'keelson up'"
@@ -113,8 +114,8 @@ struct NetworkPlanning {
     return try overlap(in: plan)
   }
 
-  /// The host routes parts of the usual range to the first cluster's further nodes, and cannot see
-  /// which addresses are taken there.
+  /// Switches to a second default pod range. The host routes parts of the usual range to the first
+  /// cluster's additional nodes, and cannot see which addresses are in use there.
   private func avoidFirstCluster(_ settings: inout NodeSettings) throws {
     guard options.ranges.pods == nil, settings.clusterRange == NetworkSettings.defaultClusterRange,
       try earlier?.nodeSettings.runtime != .containers || !isRunning()
@@ -131,7 +132,7 @@ struct NetworkPlanning {
       }
   }
 
-  /// Throws instead if the user has just chosen a range.
+  /// Returns a message if the ranges overlap. Throws instead if the user has just set a range.
   private func overlap(in plan: ClusterPlan) throws -> String? {
     guard let conflict = try plan.overlapOnThisHost() else { return nil }
     let advice = "change the pod range with --cluster-cidr, or the node range with --node-cidr"

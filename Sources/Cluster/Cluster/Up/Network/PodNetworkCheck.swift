@@ -107,7 +107,8 @@ struct PodNetworkCheck {
         Probe(action: "reach the cluster DNS server (\(network.nameServer))") {
           try client.pod.query(api.address.reverseName, at: network.nameServer)
         })
-      // The API server is on another host too, so these failures explain that one.
+      // Test other hosts first, because the API server is on another host too, and their failures
+      // would explain an API failure.
       probes += exchange(&remote, with: [])
       if apiSkipReason == nil {
         probes.append(
@@ -139,7 +140,7 @@ struct PodNetworkCheck {
     }
   }
 
-  /// Returns the reason why a failure to reach the API would say nothing about the pod network.
+  /// Returns the reason why an API failure would not indicate a pod network problem, or nil.
   private func reasonToSkipAPI() -> String? {
     guard plan.apiServers.isEmpty else { return nil }
     let servers = plan.otherServers(with: .controlPlane)

@@ -2,7 +2,7 @@ import Base
 import CommandKit
 import Linux
 
-/// The flags of `up` and `init` that choose addresses. Nil leaves a thing as it is.
+/// The flags of `up` and `init` that set the address ranges. Nil keeps the current value.
 struct RangeOptions {
   let pods: (v4: IPv4Range, v6: IPRange?)?
   let nodes: (v4: IPv4Range, v6: IPRange?)?

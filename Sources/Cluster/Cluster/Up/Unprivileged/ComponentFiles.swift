@@ -125,7 +125,7 @@ struct ComponentFiles {
       if try path.hasPrefix(bytes: cluster.path + "/") || !Self.isReadableByAll(path) {
         copies.append(path)
       } else if !["/", "/etc"].contains(directory) {
-        // The directory shows the file also after it was replaced.
+        // Mount the directory, so that the file stays visible after it is replaced.
         try root.add(directory, isWritable: false)
       }
     }

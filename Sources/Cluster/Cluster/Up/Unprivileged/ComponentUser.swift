@@ -1,4 +1,4 @@
-/// The user as which a kind of component runs, by its subcommand. Its group has the same ID.
+/// The user that a component runs as, by subcommand. Its group has the same ID.
 ///
 /// The IDs are in a range that neither Debian nor systemd allocates. They own stored files, so the
 /// cases must keep their order.

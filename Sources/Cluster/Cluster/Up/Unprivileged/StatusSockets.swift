@@ -20,10 +20,10 @@ final class StatusSockets {
     (self.directory, self.loop, self.logger) = (directory, loop, logger)
   }
 
-  /// Listens unless it does already, and ends the children that have exceeded their time.
+  /// Starts listening if necessary, and kills the children that have timed out.
   func maintain() {
     for (pid, start) in children where loop.now - start > StatusProgram.timeout {
-      // It is not reaped yet, so the PID is still its own.
+      // The child is not reaped yet, so its PID has not been reused.
       try? Process(pid: pid).signal(.kill)
     }
     guard listeners.isEmpty, Machine.userID == 0 else { return }

@@ -3,10 +3,10 @@ import CommandKit
 import EventLoop
 import Linux
 
-/// The change of a supervised component from root to its own user and root directory.
+/// Switches a supervised component from root to its own user and root directory.
 ///
-/// The component makes the change itself, so that it works under a supervisor of any version, and
-/// in a static pod.
+/// The component switches itself, so that this works under a supervisor of any version, and in a
+/// static pod.
 public enum UnprivilegedStart {
   /// The last flag of such a command line. Its value is the cluster directory.
   static let flag = "--unprivileged"

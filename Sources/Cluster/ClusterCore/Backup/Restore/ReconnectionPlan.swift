@@ -7,7 +7,7 @@ public enum ReconnectionPlan {
     case moveMemberDataAside
     /// Restarts the host agent, and the processes that have the old server addresses.
     case restartComponents
-    /// Fails if the host agent has written the list of old servers that are still running.
+    /// Fails if the host agent has saved the list of old servers, which are still running.
     case checkServers
   }
 

@@ -5,7 +5,7 @@ public import JSON
 public struct RehearsalResult: Hashable, Sendable {
   public let outcome: Outcome
   public let time: WallTime
-  /// The amounts that were read, or the error.
+  /// A summary of the data that was read, or the error.
   public let message: String
 
   public enum Outcome: String, Sendable {
@@ -19,7 +19,7 @@ public struct RehearsalResult: Hashable, Sendable {
     self.message = String(message.prefix(1000)).printable
   }
 
-  /// Fails if the value is not one that `json` returns.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let outcome = json?["outcome"]?.string.flatMap(Outcome.init),
       let time = json?["time"]?.string.flatMap({ WallTime(rfc3339: $0) })

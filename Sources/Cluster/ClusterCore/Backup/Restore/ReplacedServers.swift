@@ -1,8 +1,8 @@
 public import Base
 public import JSON
 
-/// The servers from before a restore. The restored host tells them of the restore, because a
-/// majority of the old members could otherwise return and run as a second cluster.
+/// The servers from before a restore. The restored host notifies them, because a majority of the
+/// old members could otherwise return and run as a second cluster.
 public struct ReplacedServers: Hashable, Sendable {
   private var hosts: [Host]
 
@@ -16,13 +16,14 @@ public struct ReplacedServers: Hashable, Sendable {
 
   public func contains(uid: String) -> Bool { hosts.contains { $0.uid == uid } }
 
-  /// Adds the servers among `old`. A repeated restore no longer knows those that it has removed.
+  /// Adds the servers among `old`, and keeps existing entries, because a repeated restore no longer
+  /// sees the servers that it removed.
   public mutating func add(_ old: [Host], bug: LifecycleBug? = nil) {
     guard !bug.is(.restoreKeepsOldServers) else { return }
     hosts += old.filter { $0.roles.isServer && !addresses.contains($0.address) }
   }
 
-  /// Forgets the hosts whose address now belongs to a serving host.
+  /// Removes the hosts whose address now belongs to a serving host.
   public mutating func update(servers: HostList) {
     hosts.removeAll { host in servers.hosts.contains { $0.address == host.address } }
   }

@@ -4,14 +4,15 @@ public import JSON
 /// One server's record of a conflict between a restored cluster and its original.
 ///
 /// An original that has served since the restore has data and workloads that the copy lacks, so it
-/// keeps running, and both clusters report the conflict. Any other original stops. To serve means
-/// to have a quorum and a connected node.
+/// keeps running, and both clusters report the conflict. Otherwise, the original stops. A cluster
+/// is serving if it has a quorum and a connected node.
 public struct RestoreConflict: Hashable, Sendable {
   /// When this host last restored a backup.
   public var restored: WallTime?
   /// When this host last saw its cluster serve.
   public var lastServed: WallTime?
-  /// The restored host because of which this host must not start.
+  /// The address of the restored host that replaced this one. While it is set, this host must not
+  /// start.
   public var replacedBy: IPv4Address?
   private var other: IPv4Address?
   private var otherSeen: WallTime?

@@ -14,7 +14,7 @@ public struct RestoreJournal: Hashable, Sendable {
     (self.archive, self.isNewHost) = (archive, isNewHost)
   }
 
-  /// Fails if the value is not one that `json` returns.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let archive = json?["archive"]?.string, let isNewHost = json?["isNewHost"]?.bool else {
       return nil

@@ -1,6 +1,7 @@
 public import Base
 
-/// What `keelson restore` knows about the archive and the host before it changes anything.
+/// The state of the archive and the host that `keelson restore` observes before it changes
+/// anything.
 public struct RestoreObservation: Hashable, Sendable {
   public var manifest: BackupManifest
   public var now: WallTime
@@ -29,7 +30,7 @@ public struct RestoreObservation: Hashable, Sendable {
 
 /// One effect of a restore. Each can be interrupted and repeated.
 public enum RestoreStep: Hashable, Sendable {
-  /// Asks the user whether the current data is to be replaced.
+  /// Prompts the user to confirm that the current data is replaced.
   case confirm
   /// Builds the members' new data next to their current data.
   case prepareStore
@@ -83,8 +84,8 @@ public enum RestorePlan {
     return steps + [.writeJournal(installed), .startCluster, .removeJournal]
   }
 
-  /// Returns the generation for the CAs of the restored store. Hosts may have CAs from after the
-  /// backup, and replace them only by a later generation, so it follows the clock.
+  /// Returns the generation for the restored store's CAs. It is based on the clock, because hosts
+  /// may have CAs from after the backup, and replace them only with a later generation.
   public static func caGeneration(after known: Int64, at now: WallTime) -> Int64 {
     max(min(known, .max - 1) + 1, now.milliseconds)
   }

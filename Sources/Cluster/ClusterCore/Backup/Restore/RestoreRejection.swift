@@ -3,7 +3,7 @@ public import Base
 /// The reason why a restore does not start. Nothing has been changed.
 public enum RestoreRejection: Error, Hashable, Sendable {
   case otherCluster
-  /// The cluster was converted between single-host and multi-host. The value is its present kind.
+  /// The cluster was converted between single-host and multi-host. The value is its current kind.
   case otherKind(isMultiHost: Bool)
   case clockIsBehind(created: WallTime)
   case oldServersRunning([String])

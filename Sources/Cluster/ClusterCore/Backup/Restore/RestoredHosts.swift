@@ -4,10 +4,10 @@ public import Base
 public struct RestoredHosts: Hashable, Sendable {
   /// The host that runs the restore.
   public let localHost: Host
-  /// Includes the hosts that the restore removes.
+  /// The host history, including the hosts that the restore removes.
   public private(set) var history: HostHistory
 
-  /// Places a host that was not part of the cluster. It replaces all store and control plane hosts.
+  /// Adds a host that was not part of the cluster. It replaces all store and control plane hosts.
   ///
   /// With the name of an old host, it takes over that host's Node and pod CIDR. Otherwise, it gets
   /// the last unused pod CIDR, because hosts that joined after the backup have the first ones.

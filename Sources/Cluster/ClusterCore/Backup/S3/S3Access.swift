@@ -20,7 +20,7 @@ public struct S3Access: Hashable, Sendable {
     self.secretAccessKey = secretAccessKey
   }
 
-  /// Fails if the value is not one that `json` returns.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   init?(_ json: JSONValue?) {
     guard let endpoint = json?["endpoint"]?.string, let region = json?["region"]?.string,
       let id = json?["accessKeyID"]?.string, let secret = json?["secretAccessKey"]?.string

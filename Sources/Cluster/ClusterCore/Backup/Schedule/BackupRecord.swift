@@ -68,7 +68,7 @@ public struct BackupRecord: Hashable, Sendable {
     self.since = since
   }
 
-  /// Fails if the value is not one that `json` returns.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let host = json?["host"]?.string, let since = Self.time(json?["since"]) else {
       return nil

@@ -1,11 +1,11 @@
 import Base
 import JSON
 
-/// The decision which of a host's scheduled backups expire in one destination.
+/// Decides which of a host's scheduled backups expire in one destination.
 ///
 /// The last backup with a copy of a volume never expires while later backups fail to copy it.
 public struct BackupRetention: Hashable, Sendable {
-  /// The backup of the previous decision.
+  /// The newest backup at the previous decision.
   private var previous: String?
   /// The last backup with a copy of each volume that `previous` lacks.
   private var lastCopies: [String: String]

@@ -1,8 +1,8 @@
 public import Base
 public import JSON
 
-/// One host's state for scheduled backups, and the decision when to take the next one. It is saved
-/// on the host, so that it also advances while the store rejects writes.
+/// One host's state for scheduled backups, which decides when to take the next one. It is saved on
+/// the host, so that it also advances while the store rejects writes.
 public struct BackupSchedule: Hashable, Sendable {
   public private(set) var record: BackupRecord
   /// The store revision of the settings that the last attempt used.
@@ -35,8 +35,8 @@ public struct BackupSchedule: Hashable, Sendable {
     self.record = record
   }
 
-  /// Applies the current settings, and returns what to do now. `lastRun` is the last backup of any
-  /// host, if the hosts take turns.
+  /// Applies the current settings, and returns the action to take now. `lastRun` is the last backup
+  /// of any host, if the hosts alternate.
   public mutating func decide(
     _ settings: BackupSettings, revision: Int64, now: WallTime,
     after lastRun: VolumeBackupRun? = nil
@@ -126,7 +126,7 @@ public struct BackupSchedule: Hashable, Sendable {
     isOutdated = false
   }
 
-  /// Whether a new backup must be rehearsed. Each one is until a rehearsal passes.
+  /// Whether a new backup must be rehearsed. Every backup is rehearsed until a rehearsal passes.
   public func needsRehearsal(_ settings: BackupSettings, now: WallTime) -> Bool {
     let passed = record.lastRehearsal.flatMap { $0.outcome == .passed ? $0.time : nil }
     return settings.rehearsalInterval > .zero
@@ -146,7 +146,7 @@ public struct BackupSchedule: Hashable, Sendable {
     return elapsed > .zero - clockTolerance && elapsed < duration
   }
 
-  /// Fails if the value is not one that `json` returns.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let record = BackupRecord(json?["record"]) else { return nil }
     self.record = record

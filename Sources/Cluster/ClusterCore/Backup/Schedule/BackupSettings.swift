@@ -48,7 +48,8 @@ public struct BackupSettings: Hashable, Sendable {
 
   public init() {}
 
-  /// Fails if the value is not one that `json` returns. Defaults would turn encryption off.
+  /// Decodes the format of `json`. Fails if the value is malformed, because falling back to
+  /// defaults would turn encryption off.
   public init?(_ json: JSONValue?) {
     guard let isEnabled = json?["enabled"]?.bool, let volumes = json?["volumes"]?.bool,
       let seconds = json?["intervalSeconds"]?.int64, Self.intervals.contains(.seconds(seconds)),

@@ -1,8 +1,8 @@
 public import Base
 public import JSON
 
-/// The last backup with volumes that any control plane host has started. Such a backup freezes
-/// pods, so the hosts take turns instead of each taking its own.
+/// The most recent backup with volumes that any control plane host started. Such a backup freezes
+/// pods, so the hosts run it in round-robin order instead of each running its own.
 public struct VolumeBackupRun: Hashable, Sendable {
   public let host: String
   public let started: WallTime
@@ -11,9 +11,9 @@ public struct VolumeBackupRun: Hashable, Sendable {
   private var recentHosts: [String]
 
   public static let key = "/backup-turn"
-  /// The time for which the other hosts wait for a backup whose host may have failed.
+  /// How long the other hosts wait for an unfinished backup, whose host may have failed.
   static let durationMax = Duration.seconds(3600)
-  /// The time between the chances of two hosts. Each host checks once a minute.
+  /// The delay between the start times of consecutive hosts. Each host checks once a minute.
   static let delay = Duration.seconds(90)
 
   public init(host: String, started: WallTime, after previous: VolumeBackupRun?, hostCount: Int) {
@@ -27,7 +27,7 @@ public struct VolumeBackupRun: Hashable, Sendable {
     recentHosts.firstIndex(of: name).map { recentHosts.count - $0 } ?? 0
   }
 
-  /// Fails if the value is not one that `json` returns.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let host = json?["host"]?.string,
       let started = json?["started"]?.string.flatMap({ WallTime(rfc3339: $0) })

@@ -40,7 +40,7 @@ public struct OmittedVolumes: Hashable, Sendable {
       .printable
   }
 
-  /// Returns the sentence that says what `backup` lacks, and why.
+  /// Returns a sentence that describes the data that `backup` lacks, and the reason.
   public func message(about backup: String) -> String {
     "\(backup) does not contain \(text)"
       + (failure.map { ": " + $0 } ?? ", because Keelson copies only volumes that it provisioned")

@@ -2,8 +2,8 @@ public import Base
 
 /// The steps by which `keelson up` gives a host another address or other roles.
 ///
-/// The cluster's record changes before the host's own settings, so a refusal changes nothing. The
-/// same command finishes a change that was interrupted.
+/// The cluster's record changes before the host's own settings, so a rejection changes nothing.
+/// Repeating the command finishes an interrupted change.
 public enum HostChange {
   /// The flags of `keelson up` that request a change.
   public struct Request: Hashable, Sendable {
@@ -26,7 +26,7 @@ public enum HostChange {
     /// The addresses of the host's interfaces. The first is the most likely new address.
     public var addresses: [IPv4Address]
     public var reserved = ReservedAddresses()
-    /// The roles of which the host has keys or data.
+    /// The roles for which the host has keys or data.
     public var rolesWithFiles: HostRoles = []
     public var addOns: [String] = []
     /// False for a store host whose member has yet to be added again.
@@ -38,7 +38,7 @@ public enum HostChange {
   }
 
   public enum Step: Hashable, Sendable {
-    /// Has a control plane host update the store member and the record.
+    /// Requests that a control plane host update the store member and the record.
     case requestUpdate(Host)
     /// Updates the store member and the record with this host's own credentials.
     case update(Host)

@@ -1,15 +1,15 @@
 public import JSON
 
-/// What a host that has joined says of itself.
+/// The state that a joined host reports to `keelson fleet`.
 public struct FleetHostReport: Hashable, Sendable {
   public var host: Host
-  /// All hosts of one cluster have the same.
+  /// The cluster ID, which is the same on all hosts of a cluster.
   public var cluster: String
-  /// These processes do not run.
+  /// The processes that are not running.
   public var stopped: [String] = []
-  /// These run another program, or with other flags, than they would if they started now.
+  /// The processes that would use a different program or different flags if they restarted now.
   public var outdated: [String] = []
-  /// These certificates are missing or damaged, or have ended.
+  /// The certificates that are missing, corrupt or expired.
   public var invalidCertificates: [String] = []
 
   public init(host: Host, cluster: String) {
@@ -17,7 +17,7 @@ public struct FleetHostReport: Hashable, Sendable {
     self.cluster = cluster
   }
 
-  /// Fails if the value is not one that `json` gives.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let host = Host(json?["host"]), let cluster = json?["cluster"]?.string else { return nil }
     func names(_ field: String) -> [String] { (json?[field]?.array ?? []).compactMap(\.string) }

@@ -1,21 +1,21 @@
 public import Base
 public import JSON
 
-/// The file of `keelson fleet`: the hosts that a cluster is to have, and how SSH reaches them.
+/// The inventory file of `keelson fleet`: the cluster's desired hosts, and their SSH settings.
 public struct FleetInventory: Sendable {
-  /// The servers come first, in the file's order, and then the nodes.
+  /// The hosts: first the servers in file order, and then the worker nodes.
   public private(set) var entries: [Entry] = []
   /// The flags of `init`, each as `--name=value`.
   public private(set) var clusterFlags: [String] = []
-  /// The program that the hosts get; nil for the one that reads the file.
+  /// The binary to install on the hosts, or nil for the running binary.
   public private(set) var program: String?
-  /// Local files, by their paths within each host's cluster folder.
+  /// The local paths of the files to copy, by their path in each host's cluster directory.
   public private(set) var files: [String: String] = [:]
   public private(set) var ssh = SSH()
 
   public struct Entry: Sendable {
     public let host: Host
-    /// What ssh is told to connect to.
+    /// The SSH destination.
     public let destination: String
 
     public init(host: Host, destination: String) {
@@ -23,7 +23,7 @@ public struct FleetInventory: Sendable {
     }
   }
 
-  /// What is nil here is left to the user's configuration of ssh.
+  /// The SSH settings. Nil values come from the user's SSH configuration.
   public struct SSH: Sendable {
     public var user: String?
     public var port: UInt16?
@@ -31,10 +31,10 @@ public struct FleetInventory: Sendable {
     public var config: String?
   }
 
-  /// Each host's entry says these.
+  /// The flags that are set in each host's entry, and not for the cluster.
   private static let perHostFlags: Set = ["name", "address", "roles", "dir"]
 
-  /// Reads YAML or JSON.
+  /// Parses YAML or JSON.
   public init(_ text: Bytes) throws(JSONFieldError) {
     let root = JSONField(try Self.document(text))
     try root.rejectFields(except: ["hosts", "cluster", "ssh", "program", "files"])

@@ -1,15 +1,15 @@
 import Base
 
-/// Decides what has to change on a host, from what it is to have and what it has.
+/// Compares a host's desired and observed state, and decides which changes it needs.
 public struct FleetPlan: Sendable {
-  /// What was found on one host. Files are known by their digests.
+  /// The observed state of one host. Files are represented by their digests.
   public struct HostState: Hashable, Sendable {
     public var program: String?
-    /// Those of the inventory's files that are there.
+    /// The digests of the inventory's files that exist on the host.
     public var files: [String: String] = [:]
-    /// Its folder holds a cluster.
+    /// Whether the cluster directory contains a cluster.
     public var hasCluster = false
-    /// Nil where that is no cluster of several hosts, or where its program cannot tell.
+    /// Nil if the host is not in a multi-host cluster, or if its binary cannot report its state.
     public var report: FleetHostReport?
     /// Nil on a host without systemd.
     public var service: Service?
@@ -33,11 +33,11 @@ public struct FleetPlan: Sendable {
     case copy(file: String, isMissing: Bool)
     case initialize
     case join
-    /// `keelson up` mends this drift.
+    /// Drift that `keelson up` fixes.
     case start(drift: String)
     case upgrade(processes: [String])
     case enableService
-    /// Only a person may resolve this, since data would be lost.
+    /// A conflict that an administrator must resolve, because data would be lost.
     case conflict(String)
 
     public var description: String {
@@ -60,7 +60,7 @@ public struct FleetPlan: Sendable {
   private let program: String
   private let files: [String: String]
   private let unit: String
-  /// The cluster that the hosts are to be in; nil while there is none.
+  /// The ID of the cluster that the hosts must belong to, or nil if none exists yet.
   public var cluster: String?
 
   /// `program`, `unit` and the values of `files` are the digests that every host must have.
@@ -70,7 +70,7 @@ public struct FleetPlan: Sendable {
     self.files = files
   }
 
-  /// Lists the changes in their order. Each may bring further ones to light.
+  /// Returns the changes in order. Applying one may reveal further changes.
   public func changes(for host: Host, observed: HostState) -> [Change] {
     if let reason = conflict(host, observed) { return [.conflict(reason)] }
     var changes: [Change] = []

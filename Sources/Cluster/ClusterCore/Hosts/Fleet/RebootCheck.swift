@@ -4,7 +4,7 @@ public import JSON
 public struct RebootCheck {
   private let status: JSONValue
 
-  /// The findings that do not reduce the cluster's ability to do without one host.
+  /// The findings that do not reduce the cluster's ability to tolerate the loss of one host.
   private static let harmless: Set<HealthFinding.ID> = [
     .diskAlmostFull, .unreadableKeys, .historyFailing, .storeAlmostFull, .certificateExpiring,
     .backupFailed, .backupTooOld, .backupIncomplete, .backupNotEncrypted, .backupsPaused,

@@ -40,7 +40,7 @@ public struct AppliedSettings: Hashable, Sendable {
       && settings.compare(with: local, inherited: inherited).changes.isEmpty
   }
 
-  /// Fails if the value is not one that `json` gives.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let settings = ClusterSettings(json?["settings"]),
       let members = json?["inherited"]?.object?.members

@@ -17,7 +17,7 @@ public struct ClusterSettings: Hashable, Sendable {
 
   public init() {}
 
-  /// Sets a key. `local` is its present value on the host that runs the command.
+  /// Sets a key. `local` is its current value on the host that runs the command.
   public mutating func set(_ key: String, to value: String, local: String?) {
     if originals[key] == nil { originals[key] = local ?? "" }
     values[key] = value
@@ -50,7 +50,7 @@ public struct ClusterSettings: Hashable, Sendable {
     return result
   }
 
-  /// Fails if the value is not one that `json` gives.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let id = json?["id"]?.string, let values = Self.strings(json?["values"]),
       let originals = Self.strings(json?["originals"]), let files = Self.strings(json?["files"])

@@ -9,7 +9,7 @@ public struct SettingsRollout: Hashable, Sendable {
   public enum State: Hashable, Sendable {
     case applied(overrides: [String])
     case applying
-    /// The host is off, or it is not its turn.
+    /// The host is off, or is waiting for other hosts.
     case pending
     case waiting(String)
     case failed(String)
