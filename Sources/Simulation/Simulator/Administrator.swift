@@ -5,18 +5,19 @@ import Protobuf
 import Raft
 import StoreServerCore
 
-/// Replaces one member after another while the faults last, as the manual tells a person to.
+/// A simulated administrator who replaces one member after another during the fault phase,
+/// following the manual.
 ///
-/// It asks any member, repeats what is not answered, and knows no more than the answers tell.
+/// It sends requests to random members, retries unanswered ones, and relies only on the responses.
 final class Administrator {
   private enum Step: Equatable {
     case choose
-    /// A copy of the disk was taken, on which the log ends here. It is put back later.
+    /// The disk was copied with the log ending at this index. The copy is restored later.
     case rollBack(logEnd: LogIndex)
-    /// The member has to be refused, and then asks for its successor by itself.
+    /// The member must be rejected by its peers, and then requests its own replacement.
     case rebuild
     case remove
-    /// A member that was removed while it lived has to stop by itself.
+    /// A member that was removed while running must stop by itself.
     case awaitStop
     case add(isLearner: Bool)
     case join(isLearner: Bool)
@@ -28,9 +29,9 @@ final class Administrator {
 
   private unowned let world: SimulationWorld
   private var step = Step.choose
-  /// The machine whose member is being replaced.
+  /// The host whose member is being replaced.
   private var host: SimulatedHost
-  /// The connection of the call that was made last.
+  /// The connection of the most recent call.
   private var connection: Int?
   private var diskCopy: SimulatedDisk?
 
@@ -72,7 +73,7 @@ final class Administrator {
   func received(_ reply: SimulationWorld.Reply, on connection: Int) {
     guard connection == self.connection else { return }
     let status: EtcdStatus = if case .end(_, let status) = reply { status } else { .ok }
-    // A refusal may tell that an earlier call, whose answer was lost, has done the work.
+    // An error can mean that an earlier call, whose response was lost, already succeeded.
     switch (step, status) {
     case (.remove, .ok), (.remove, .memberNotFound): step = .awaitStop
     case (.add(let isLearner), .ok), (.add(let isLearner), .peerURLsExist):
@@ -83,7 +84,7 @@ final class Administrator {
     self.connection = nil
   }
 
-  /// Once the faults have ended, the replacement that is under way has to end too.
+  /// Checks that a replacement in progress completes after the faults have ended.
   func finish() {
     let isDone = world.runUntil(world.queue.now + Self.timeout) { step == .done }
     guard world.violations.isEmpty else { return }
@@ -107,7 +108,8 @@ final class Administrator {
       return call(.moveLeader, MoveLeaderRequest(targetID: host.id.value))
     }
     connection = nil
-    // Later the newest member may not vote yet, and a lost disk would be one of two.
+    // Only in the first replacement: later, the newest member may not be a voter yet, so losing a
+    // disk would be a second failure.
     let failureKind = world.counters.replacements == 0 ? world.random.below(3) : 0
     if failureKind == 1, let logEnd = host.member?.stats.lastIndex, logEnd > .zero {
       (diskCopy, step) = (host.disk.copy(), .rollBack(logEnd: logEnd))
@@ -120,8 +122,8 @@ final class Administrator {
     }
   }
 
-  /// Waits until every peer's disk remembers more than the copy has. Before that nobody could tell,
-  /// and acknowledged writes may indeed be lost.
+  /// Waits until every peer's disk records a later index for this member than the copy has. An
+  /// earlier rollback would be undetectable, and could legitimately lose acknowledged writes.
   private func rollBack(to logEnd: LogIndex) {
     guard let diskCopy, !world.isFaultFree else { return step = .done }
     let isRecordedByPeers = world.hosts.allSatisfy { peer in
@@ -137,7 +139,7 @@ final class Administrator {
     step = .rebuild
   }
 
-  /// Does what the process of a refused member does.
+  /// Requests a replacement, as the process of a rejected member does.
   private func rebuild() {
     guard host.isVacant else { return }
     world.deliver(
@@ -145,7 +147,7 @@ final class Administrator {
     join(isLearner: false)
   }
 
-  /// Starts the successor on an empty disk, once a member that runs expects it.
+  /// Starts the replacement member on an empty disk, once a running member lists it.
   private func join(isLearner: Bool) {
     let memberLists = world.hosts.compactMap { $0.member?.reportedMemberList }
     guard let memberList = memberLists.max(by: { $0.version < $1.version }),

@@ -7,32 +7,33 @@ import StoreServerCore
 struct ClientConnection {
   enum Owner {
     case client(Int)
-    /// Asks for the hash of a member's state.
+    /// Requests the hash of a member's state.
     case prober
-    /// Calls a host's member as soon as it has started, which must show this revision.
+    /// Calls a host's member immediately after it starts. The response must show at least this
+    /// revision.
     case firstCaller(Int, minimumRevision: Int64)
-    /// Changes the members.
+    /// Changes the membership.
     case administrator
     /// Reads a backup.
     case backup
     /// One of `ScriptedCalls`.
     case script
-    /// Nobody waits for the answer.
+    /// The response is ignored.
     case unowned
   }
 
   let owner: Owner
   let host: Int
   let incarnation: Int
-  /// The client's end.
+  /// Whether the client's end is open.
   var isOpen = true
   var lastArrival = Instant(nanoseconds: 0)
-  /// What the client sends arrives in order, too.
+  /// The arrival time of the last request, which keeps requests in order.
   var lastDelivery = Instant(nanoseconds: 0)
-  /// Nothing passes before; then all that waited does.
+  /// All traffic is delayed until this time.
   var stalledUntil = Instant(nanoseconds: 0)
   var nextStream: UInt32 = 1
-  /// The long answers that have not ended, by their streams. Looked up only.
+  /// The incomplete multi-part responses, by stream. Never iterated.
   var streamedResponses: [UInt32: (byteCount: Int, parts: [Bytes])] = [:]
 }
 
@@ -72,7 +73,8 @@ extension SimulationWorld {
     deliver(hosts[host], sabotaged(item).map { .client($0) })
   }
 
-  /// What reaches the member in place of what the client sent.
+  /// Returns the events that the member receives, after applying any injected bug to the client's
+  /// request.
   private func sabotaged(_ item: ClientEvent) -> [ClientEvent] {
     guard let misbehavior, case .request(let origin, let method, _, let body) = item else {
       return [item]
@@ -160,7 +162,8 @@ extension SimulationWorld {
     }
   }
 
-  /// The member's process ended: what it sent last may or may not arrive before the client knows.
+  /// Closes a connection whose member exited. Its last replies may or may not arrive before the
+  /// client notices.
   func closeFromHost(_ connection: Int) {
     guard connections[connection].isOpen else { return }
     queue.schedule(.lost(connection: connection), after: .microseconds(random.below(2_000)))
@@ -174,6 +177,6 @@ extension SimulationWorld {
 }
 
 extension RequestOrigin {
-  /// The place of its connection in `SimulationWorld.connections`.
+  /// The index of its connection in `SimulationWorld.connections`.
   fileprivate var number: Int { Int(connection) - 1 }
 }

@@ -1,7 +1,7 @@
 public import Base
 public import EtcdAPI
 
-/// What clients asked for.
+/// A request of a simulated client.
 public enum SimulatedRequest: Hashable, Sendable {
   case range(RangeRequest)
   case put(PutRequest)
@@ -13,7 +13,7 @@ public enum SimulatedRequest: Hashable, Sendable {
   case leaseTimeToLive(LeaseTimeToLiveRequest)
 }
 
-/// What they were answered.
+/// The response to a simulated client's request.
 public enum SimulatedResponse: Hashable, Sendable {
   case range(RangeResponse)
   case put(PutResponse)
@@ -24,7 +24,7 @@ public enum SimulatedResponse: Hashable, Sendable {
   case leaseRevoke(LeaseRevokeResponse)
   case leaseTimeToLive(LeaseTimeToLiveResponse)
 
-  /// The store's revision when it answered.
+  /// The store's revision at the time of the response.
   public var revision: Int64 {
     switch self {
     case .range(let response): response.header?.revision ?? 0
@@ -38,7 +38,7 @@ public enum SimulatedResponse: Hashable, Sendable {
     }
   }
 
-  /// Without headers: what the model can know.
+  /// The response without headers, for comparison with the model.
   var withoutHeaders: SimulatedResponse {
     switch self {
     case .range(var response):
@@ -81,10 +81,10 @@ extension ResponseOp {
 /// One call of one client, as that client saw it.
 public struct Operation: Hashable, Sendable {
   public enum Outcome: Hashable, Sendable {
-    /// It may take effect at any time from its beginning on, or never.
+    /// The call may take effect at any time after it started, or never.
     case unknown
     case answered(SimulatedResponse, at: Instant)
-    /// Refused before it could take effect.
+    /// The call was rejected before it could take effect.
     case refused(EtcdStatus, at: Instant)
   }
 
@@ -102,7 +102,7 @@ public struct Operation: Hashable, Sendable {
     self.outcome = outcome
   }
 
-  /// Whether the answer reflects everything that was answered before it began.
+  /// Whether the response must reflect all operations that completed before this one started.
   var isLinearizable: Bool {
     switch request {
     case .range(let request): !request.serializable
@@ -112,11 +112,11 @@ public struct Operation: Hashable, Sendable {
   }
 }
 
-/// What one watcher received, over all its connections.
+/// The responses that one watcher received, across all its connections.
 public struct WatchRecord: Equatable, Sendable {
   public struct Delivery: Equatable, Sendable {
     public let at: Instant
-    /// The events of one response, or of several that its fragments make up.
+    /// The events of one response, with its fragments combined.
     public let events: [Event]
     /// The revision of a progress notification, which has no events.
     public let progress: Int64?
@@ -128,7 +128,7 @@ public struct WatchRecord: Equatable, Sendable {
     }
   }
 
-  /// A run without a gap, from one start revision on.
+  /// A gap-free sequence of deliveries from one start revision.
   public struct Run: Equatable, Sendable {
     public let start: Int64
     public var deliveries: [Delivery] = []
@@ -139,7 +139,7 @@ public struct WatchRecord: Equatable, Sendable {
   }
 
   public let request: WatchCreateRequest
-  /// A new one begins only where the store said that it had compacted what was due.
+  /// A new run starts only after the store reports that the next revision was compacted.
   public var runs: [Run]
 
   public init(request: WatchCreateRequest, start: Int64) {
@@ -148,7 +148,7 @@ public struct WatchRecord: Equatable, Sendable {
   }
 }
 
-/// Everything that clients saw of one run of a cluster.
+/// Everything that clients observed in one simulation run.
 public struct ClientHistory: Sendable {
   public var operations: [Operation] = []
   public var watches: [WatchRecord] = []

@@ -1,7 +1,8 @@
 import Base
 import StoreServerCore
 
-/// Damages the files of one running member, and does what its process does to detect and repair it.
+/// Corrupts the files of one running member, and simulates how its process detects and repairs the
+/// damage.
 final class Corruption {
   private unowned let world: SimulationWorld
   let victim: SimulatedHost
@@ -34,7 +35,7 @@ final class Corruption {
     let kind = world.random.below(8)
     guard kind > 0 else { return victim.disk.delete(file.path) }
     victim.disk.alter(file.path) { bytes in
-      // A changed version or key name in the first bytes is refused, and needs an operator.
+      // A changed version or key name in the first bytes is rejected and needs an operator.
       let (start, end) = (16, isLog ? min(bytes.count, Int(file.sizeMin)) : bytes.count)
       guard start < end else { return }
       let offset = start + world.random.below(end - start)

@@ -4,21 +4,21 @@ import KVStore
 import Protobuf
 import StoreServerCore
 
-/// Ends a history with the loss of the majority, and with what the manual says to do then.
+/// Ends a simulation with the loss of quorum, followed by the recovery procedure from the manual.
 ///
-/// It strikes once the history has been checked, so that the state at every revision is known. The
-/// watchers run on through it, and have to find out by themselves.
+/// It runs after the history has been checked, so the state at every revision is known. Watchers
+/// keep running and must detect the recovery by themselves.
 final class DisasterRecovery {
   enum Kind {
     /// All disks are lost, and restored from a backup that was saved under faults.
     case restore
-    /// All members but one are lost, and that one becomes a cluster by itself.
+    /// All members but one are lost, and the survivor becomes a single-member cluster.
     case rescue
   }
 
   private unowned let world: SimulationWorld
   private let kind: Kind
-  /// The connection on which a backup is being read, and what has come of it.
+  /// The connection on which a backup is being read, and the data received so far.
   private var connection: Int?
   private var chunks: [Bytes] = []
   private var backup: Bytes?
@@ -32,7 +32,7 @@ final class DisasterRecovery {
 
   // MARK: - The backup
 
-  /// Asks any member, again and again until one has sent all.
+  /// Requests a snapshot from random members until one has been received completely.
   func saveBackup() {
     guard backup == nil else { return }
     let newConnection = world.openConnection(.backup, to: world.random.below(world.hosts.count))
@@ -54,7 +54,7 @@ final class DisasterRecovery {
 
   // MARK: - The loss
 
-  /// `events` tells what happened at each revision, and `last` is the newest one.
+  /// `events` has the events of each revision, and `last` is the newest revision.
   func run(after events: [Int64: [Event]], last: Int64) {
     world.isHistoryChecked = true
     for host in world.hosts {
@@ -98,7 +98,8 @@ final class DisasterRecovery {
       survivor.configuration, disk: survivor.disk)
   }
 
-  /// Leases run on, so their keys are left out.
+  /// Returns the expected keys at a revision. Keys with leases are omitted, because they may
+  /// expire.
   private static func state(at revision: Int64, _ events: [Int64: [Event]]) -> [KeyValue] {
     var keys: [Bytes: KeyValue] = [:]
     for event in (1...max(1, revision)).flatMap({ events[$0] ?? [] }) {

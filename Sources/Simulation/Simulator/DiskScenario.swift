@@ -6,7 +6,7 @@ import StoreServerCore
 
 /// A disk fault in an otherwise healthy cluster, under which the store must meet a time bound.
 enum DiskScenario {
-  /// Every sync of the log takes 1.2 s. A lease that nobody renews ends within its TTL and 10 s.
+  /// Every log sync takes 1.2 s. A lease that is not renewed must expire within its TTL plus 10 s.
   case allSlow
   /// One disk of three hangs. Within 5 s only that member is unready, and another one leads.
   case oneHung

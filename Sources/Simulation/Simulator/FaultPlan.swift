@@ -4,7 +4,7 @@ import KVStore
 import StoreServerCore
 import WAL
 
-/// How rough one seed is: sizes, times and the chances of each fault.
+/// The parameters of one seed: sizes, durations and fault probabilities.
 struct FaultPlan {
   enum Fault: CaseIterable {
     case crash, crashAtEffect, crashOfAll, partition, oneWay, clog, pause, breakLink, diskStall
@@ -16,20 +16,21 @@ struct FaultPlan {
   let heartbeat: Duration
   let faultTime: Duration
   let healingTime = Duration.seconds(8)
-  /// What sizes are multiplied with: objects of the control plane are larger than the workload's.
+  /// The multiplier for sizes. Control plane objects are larger than those of the key-value
+  /// workload.
   private let scale: Int
-  /// The faults of this seed: a few kinds at a time find more than all at once.
+  /// The fault kinds of this seed. A few kinds at a time find more bugs than all together.
   let faults: [Fault]
   let pauseBetweenFaults: Int
   let frameLoss: Ratio
-  /// How often a watch stream of a component falls behind the others of its connection, as when its
-  /// window is full.
+  /// How often a component's watch stream lags behind the others on its connection, as if its
+  /// flow-control window were full.
   let streamDelayRate: Ratio
   let watches: [WatchCreateRequest]
   private let segmentBytes: Int
   private let checkpointLogBytes: UInt64
   private let logTailBytes: Int
-  /// Half of the seeds keep all history but what clients compact.
+  /// The auto-compaction retention. It is nil for half of the seeds, so that only clients compact.
   let retention: Duration?
 
   init(random: inout PRNG) {
@@ -58,8 +59,8 @@ struct FaultPlan {
     retention = Self.retention([300, 1_000, 2_000], &random)
   }
 
-  /// The store under a control plane: larger requests, and faults that it must come back from by
-  /// itself.
+  /// Creates the plan for a store under a control plane: larger requests, and only faults from
+  /// which the store recovers by itself.
   init(controlPlane random: inout PRNG, isFaultFree: Bool) {
     let kinds: [Fault] = [
       .crashAtEffect, .crashOfAll, .partition, .oneWay, .clog, .pause, .breakLink, .diskStall,
@@ -88,7 +89,7 @@ struct FaultPlan {
     return random.chance(Ratio(1, in: 2)) ? .milliseconds(chosen) : nil
   }
 
-  /// Small bounds, so that segments turn, checkpoints come and peers need snapshots.
+  /// Sets small limits, so that segments rotate, checkpoints are written and peers need snapshots.
   func applySmallLimits(_ configuration: inout MemberConfiguration) {
     configuration.heartbeat = heartbeat
     configuration.wal.segmentBytes = segmentBytes
@@ -154,7 +155,7 @@ extension SimulationWorld {
     }
   }
 
-  /// Cuts one machine off; its connections break if the cut lasts.
+  /// Partitions one host. Its connections may also break.
   private func partition(_ number: Int, isOneWay: Bool) {
     let isBlocked = random.chance(Ratio(2, in: 3))
     for peer in hosts.indices where peer != number {
@@ -164,7 +165,7 @@ extension SimulationWorld {
     }
   }
 
-  /// Frames wait, then all arrive at once.
+  /// Toggles blocking of outgoing frames. Blocked frames are queued and later arrive together.
   private func clog(_ number: Int) {
     for peer in hosts.indices where peer != number {
       let isBlocked = !links[number][peer].isBlocked
@@ -178,7 +179,7 @@ extension SimulationWorld {
     queue.schedule(.unpause(host: host.number), after: .milliseconds(100 + random.below(4_000)))
   }
 
-  /// The faults end: what is down starts, what is cut is joined, what is full is emptied.
+  /// Ends the faults: starts stopped members, repairs partitions and frees full disks.
   func heal() {
     isFaultFree = true
     faultFreeSince = queue.now

@@ -3,15 +3,15 @@ import EtcdAPI
 import Protobuf
 import StoreServerCore
 
-/// What a member had when its last process ended. Whoever asks it as soon as its port is open must
-/// be told no less.
+/// The revision that a member had when its last process exited. A client that calls immediately
+/// after a restart must not see an older one.
 struct PreRestartState {
-  /// The newest revision that an answer may have shown.
+  /// The newest revision that a response may have shown.
   private(set) var revision: Int64 = 0
-  /// The newest one whose entries were on the member's own disk, too: a power loss takes the others
-  /// from a member that has no leader to ask.
+  /// The newest revision whose entries were on the member's own disk. After a power loss, a member
+  /// without a leader has no later ones.
   private(set) var durableRevision: Int64 = 0
-  /// What the present process must show.
+  /// The minimum revision that the current process must serve.
   private(set) var minimumRevision: Int64 = 0
 
   init() {}
@@ -26,8 +26,8 @@ struct PreRestartState {
     if stats.durableIndex >= stats.appliedIndex { durableRevision = max(durableRevision, revision) }
   }
 
-  /// A start has made durable what it found. Until it is done, that may only lie in the machine's
-  /// memory, behind a process that was killed.
+  /// Records that startup has made the recovered data durable. Before that, the data of a killed
+  /// process may exist only in the page cache.
   mutating func started() { durableRevision = max(durableRevision, minimumRevision) }
 
   mutating func ended(losingPower: Bool) {
@@ -51,7 +51,7 @@ extension SimulationWorld {
   }
 
   func firstCallerReceived(_ number: Int, _ minimumRevision: Int64, _ reply: Reply) {
-    // An error is an honest answer, too.
+    // An error response is acceptable.
     guard case .message(let stream, let bytes, _) = reply else { return }
     do {
       if stream == 1 {

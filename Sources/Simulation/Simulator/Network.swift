@@ -1,27 +1,27 @@
 import Base
 import StoreServerCore
 
-/// One direction of what lies between two machines.
+/// One direction of the network link between two hosts.
 struct SimulatedLink {
-  /// Counts connections; a frame of an earlier one never arrives.
+  /// The number of the current connection. Frames of an earlier connection are dropped.
   var connection = 0
   var isUp = false
-  /// The end here has not been told yet that the connection broke.
+  /// Whether this end has not been notified of a broken connection yet.
   var isDisconnectPending = false
-  /// Nothing passes: frames wait, and the connection breaks if it lasts.
+  /// Whether the link is blocked. Frames are held, and a long block may break the connection.
   var isBlocked = false
   var heldFrames: [SimulatedFrame] = []
-  /// Frames of one connection arrive in order.
+  /// The arrival time of the last frame, which keeps frames in order.
   var lastArrival = Instant(nanoseconds: 0)
-  /// How many frames this connection has taken.
+  /// The number of frames sent on this connection.
   var sentCount = 0
-  /// What this direction adds to every frame.
+  /// The additional latency of every frame.
   var extraLatency = Duration.zero
   /// The bandwidth; nil if it is unlimited.
   var bytesPerSecond: Int?
 }
 
-/// Bytes under way between two members.
+/// A message in flight between two members.
 struct SimulatedFrame {
   let source: Int
   let target: Int
@@ -34,7 +34,8 @@ extension SimulationWorld {
     guard hosts.indices.contains(target), target != source else { return }
     guard links[source][target].isUp else { return }
     links[source][target].sentCount += 1
-    // A full queue drops what it cannot take, and that of a new connection is empty.
+    // Simulates drops from a full send queue. The queue of a new connection is empty, so its first
+    // frames are never dropped.
     if !isFaultFree, links[source][target].sentCount > 8, random.chance(plan.frameLoss) { return }
     let delay = .microseconds(100 + random.below(400)) + links[source][target].extraLatency
     var arrival = max(queue.now + delay, links[source][target].lastArrival)
@@ -80,7 +81,7 @@ extension SimulationWorld {
       for (caller, callee) in [(hosts[one], hosts[other]), (hosts[other], hosts[one])] where isReady
       {
         if callee.member?.peers.removed.contains(caller.id) == true { deliver(caller, .removed) }
-        // The caller dials the machine under the id of a member that was there before.
+        // The caller dials the host with the ID of a former member.
         if !caller.acceptsConnection(to: callee), let memberList = callee.member?.reportedMemberList
         {
           deliver(caller, .memberListReceived(memberList))
@@ -99,7 +100,7 @@ extension SimulationWorld {
     deliver(hosts[other], .connected(hosts[one].id))
   }
 
-  /// Each end notices in its own time; what was under way is lost.
+  /// Breaks a connection. Frames in flight are lost, and each end notices after its own delay.
   func breakLink(_ one: Int, _ other: Int) {
     guard links[one][other].isUp else { return }
     for (source, target) in [(one, other), (other, one)] {
@@ -107,7 +108,7 @@ extension SimulationWorld {
       links[source][target].heldFrames = []
       guard hosts[source].member != nil else { continue }
       links[source][target].isDisconnectPending = true
-      // A reset is seen at once, a machine that went silent after a while.
+      // A reset is detected immediately, and an unresponsive host only after a while.
       let delay = random.chance(Ratio(3, in: 4)) ? random.below(20) : random.below(3_000)
       queue.schedule(
         .disconnected(

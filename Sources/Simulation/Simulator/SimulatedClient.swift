@@ -3,39 +3,40 @@ import EtcdAPI
 import StoreClientCore
 import StoreServerCore
 
-/// Runs the product's own client of the store, `ClientCore`, on simulated connections: one to each
-/// member that it turns to.
+/// Runs the real store client, `ClientCore`, over simulated connections, one for each member that
+/// it uses.
 final class SimulatedClient {
   enum ScheduledEvent {
-    /// The answer to a wish for a connection to this host has come.
+    /// A connection attempt to this host has completed.
     case dialed(host: Int)
     case timedOut(ClientCore.Stream)
-    /// What a stream held back arrives.
+    /// The delayed messages of a stream arrive.
     case released(ClientCore.Stream)
     case tick
   }
 
   struct Options {
-    /// The members to ask, by endpoint.
+    /// The host of each endpoint.
     var hosts: [Int]
     var first = 0
     var requestTimeout = Duration.seconds(5)
-    /// Watch streams fall behind the others now and then, as when their window is full.
+    /// Whether watch streams occasionally lag behind the others, as if their flow-control window
+    /// were full.
     var streamsLag = false
   }
 
-  /// A stream of the core from its opening to its end.
+  /// An open stream of the core.
   fileprivate struct OpenStream {
     let id: ClientCore.Stream
     let host: Int
     let method: Method
     let isCall: Bool
-    /// Sent as soon as there is a connection.
+    /// Messages to send once there is a connection.
     var unsent: [Bytes]
     var connection: Int?
     var stream: UInt32 = 0
     var response: Bytes?
-    /// What the stream holds back, while the connection's others go on.
+    /// The delayed messages of this stream. Other streams on the connection continue.
     var held: [Bytes]?
   }
 
@@ -45,7 +46,8 @@ final class SimulatedClient {
     case scheduled(ScheduledEvent)
   }
 
-  /// Longer than a lease: a standby may win while some of its watches are far behind.
+  /// Longer than a lease, so that a standby can become leader while some of its watches lag far
+  /// behind.
   static let holdMillisecondsMax = 20_000
 
   private unowned let world: SimulationWorld
@@ -53,19 +55,19 @@ final class SimulatedClient {
   private let options: Options
   private var core: ClientCore
   private var random: PRNG
-  /// Nil once the process is gone: what it sent still arrives, and nobody hears the answers.
+  /// Nil after the process has exited. Its requests still arrive, but the responses are dropped.
   private var onReport: ((ClientCore.Report) -> Void)?
   private var connections: [Int: Int] = [:]
   private var dialing: Set<Int> = []
   private var openStreams: [OpenStream] = []
-  /// The first one is being handled.
+  /// The queued events. The first is being handled.
   private var events: [ClientCore.Event] = []
-  /// Calls that it made, repeated ones too.
+  /// The number of calls sent, including retries.
   private(set) var callCount = 0
-  /// What reached a process that stands still.
+  /// The input queued while the process is paused; nil if it is not paused.
   private var inbox: [Input]?
 
-  /// `onReport` is called as soon as the client's machine has the bytes.
+  /// `onReport` is called as soon as the bytes reach the client's host.
   init(
     world: SimulationWorld, _ options: Options, random: PRNG,
     onReport: @escaping (ClientCore.Report) -> Void
@@ -85,7 +87,8 @@ final class SimulatedClient {
 
   // MARK: - The process
 
-  /// What an effect causes is stepped behind all effects of its step, as `CoreHost` does it.
+  /// Steps the core with an event. As in `CoreHost`, an event caused by an effect is processed
+  /// after all effects of that step.
   func handle(_ event: ClientCore.Event) {
     events.append(event)
     guard events.count == 1 else { return }
@@ -99,7 +102,7 @@ final class SimulatedClient {
     events = []
   }
 
-  /// The process is gone; its machine closes the connections.
+  /// Simulates process exit, which closes the connections.
   func stop() {
     onReport = nil
     inbox = nil
@@ -111,7 +114,7 @@ final class SimulatedClient {
 
   func pause() { inbox = inbox ?? [] }
 
-  /// What came in is read first, then the timers are found due.
+  /// Resumes the process. Queued input is delivered before expired timers.
   func resume() {
     guard let waiting = inbox else { return }
     inbox = nil
@@ -119,15 +122,15 @@ final class SimulatedClient {
     for input in waiting where input.isTimer { handleInput(input) }
   }
 
-  /// Bytes wait on the way, in both directions, and then all arrive: what was sent before is only
-  /// late, though its sender may have given it up.
+  /// Delays traffic in both directions. Nothing is lost, so a request may arrive after its sender
+  /// has abandoned it.
   func stall(for duration: Duration) {
     for connection in connections.values {
       world.connections[connection].stalledUntil = world.queue.now + duration
     }
   }
 
-  /// The connections break under whatever is on its way.
+  /// Breaks all connections, regardless of traffic in flight.
   func breakConnections() {
     for connection in connections.values.sorted() { world.connectionLost(connection) }
   }
@@ -191,7 +194,7 @@ final class SimulatedClient {
     world.sendItem(.closed(entry.origin), on: connection)
   }
 
-  // MARK: - What comes in
+  // MARK: - Receiving
 
   func received(_ reply: SimulationWorld.Reply, on connection: Int) {
     handleInput(.reply(reply, connection: connection))
@@ -243,7 +246,7 @@ final class SimulatedClient {
     let isServing = world.hosts[host].servesClients
     if isServing { connections[host] = world.openConnection(.client(number), to: host) }
     for id in openStreams.filter({ $0.host == host && $0.connection == nil }).map(\.id) {
-      // What one of them causes may end another one.
+      // Handling one stream may end another.
       guard let position = streamIndex(of: id) else { continue }
       if isServing {
         send(position)
@@ -260,13 +263,13 @@ final class SimulatedClient {
     for id in openStreams.filter({ $0.connection == connection }).map(\.id) {
       guard let position = streamIndex(of: id) else { continue }
       let entry = openStreams.remove(at: position)
-      // Where the member still runs, it notices as well.
+      // If the member is still running, it notices the disconnect too.
       world.sendItem(.closed(entry.origin), on: connection)
       end(entry, .lost(entry.failure("connection reset")))
     }
   }
 
-  /// Nil: with status OK.
+  /// Ends a stream. A nil failure means status OK.
   private func end(_ entry: OpenStream, _ failure: CallFailure?) {
     guard entry.isCall else { return handle(.ended(entry.id, failure)) }
     if let failure { return handle(.responded(entry.id, .failure(failure))) }
@@ -286,12 +289,13 @@ final class SimulatedClient {
     }
   }
 
-  // MARK: - Streams that fall behind
+  // MARK: - Lagging streams
 
-  /// The next stream that tells of a key with this prefix is held for the longest time.
+  /// The next stream that reports a key with this prefix is delayed for the maximum time.
   var laggingKeyPrefix: String?
 
-  /// Streams of one connection are ordered each by itself, not among each other.
+  /// Delivers or delays a message. Order is preserved within a stream, but not between the streams
+  /// of a connection.
   private func receiveStreamMessage(_ bytes: Bytes, at position: Int) {
     if openStreams[position].held != nil {
       openStreams[position].held?.append(bytes)
@@ -312,7 +316,7 @@ final class SimulatedClient {
       .client(number, .released(openStreams[position].id)), after: .milliseconds(milliseconds))
   }
 
-  /// The stream goes on: what it held arrives at once.
+  /// Delivers all delayed messages of a stream.
   private func release(_ id: ClientCore.Stream) {
     guard let position = streamIndex(of: id), let held = openStreams[position].held else { return }
     openStreams[position].held = nil
@@ -342,7 +346,7 @@ extension SimulatedClient.Input {
 }
 
 extension Method {
-  /// The calls that clients make here.
+  /// Converts the methods that simulated clients call.
   fileprivate init(_ path: MethodPath) {
     switch path {
     case .range: self = .range

@@ -1,10 +1,10 @@
 import Base
 
-/// A disk that forgets what was not synced.
+/// A simulated disk that loses unsynced data in a crash.
 ///
-/// Files have what programs see and what a crash leaves. Between them lie sectors of 512 bytes that
-/// were written and not synced: a crash keeps any subset of them, so writes are torn, lost and
-/// reordered. Names that were made, moved or removed are lost from the end of their folder's list.
+/// Each file has a visible and a durable content. A crash persists an arbitrary subset of the
+/// unsynced 512-byte sectors, so writes can be torn, lost and reordered. It also loses a suffix of
+/// each directory's unsynced creations, renames and removals.
 final class SimulatedDisk: Disk {
   static let sectorBytes = 512
 
@@ -36,11 +36,12 @@ final class SimulatedDisk: Disk {
       isLengthDirty = false
     }
 
-    /// The kernel tells of a failed write-back once and holds the pages for written (fsyncgate):
-    /// what programs see stays, and later syncs leave it out. Any subset of it is on the disk.
+    /// Simulates a failed write-back: the kernel reports it once and marks the pages clean
+    /// (fsyncgate). The visible content is unchanged, later syncs skip those pages, and an
+    /// arbitrary subset of them is on disk.
     func failSync(_ random: inout PRNG) {
       persistRandomSectors(&random)
-      // Names and lengths are in the file system's journal, which goes on.
+      // Names and lengths are in the file system's journal, which is unaffected.
       if durable.count != current.count { setDurableLength(current.count) }
     }
 
@@ -120,30 +121,30 @@ final class SimulatedDisk: Disk {
 
   private var directories: [String: Directory] = ["": Directory()]
   private var random: PRNG
-  /// What was submitted and has not run, in order.
+  /// The submissions that have not run yet, in order.
   private(set) var queue = Deque<Submission>()
-  /// Bytes that files may take; creation beyond fails with no space.
+  /// The total size that files may have. Exceeding it fails with a no-space error.
   var capacityBytes = Int.max
-  /// The next syncs fail, and what they should have kept is any subset.
+  /// The number of upcoming syncs that fail, each persisting an arbitrary subset of its data.
   var syncsToFail = 0
   var misbehavior: Simulation.Misbehavior?
-  /// What `diskSwapped` puts in place of the disk: an early state of it.
+  /// The earlier state of the disk that `diskSwapped` restores.
   private var earlySnapshot: [String: Directory]?
   private var crashes = 0
-  /// A recovery stops after this many operations, as a crash in it would.
+  /// The number of operations after which a recovery fails, simulating a crash during recovery.
   var operationsBeforeCrash: Int?
 
   init(random: PRNG) {
     self.random = random
   }
 
-  /// The process is gone; the machine goes on, and with it all that was written.
+  /// Simulates a process exit. The machine keeps running, so all written data remains.
   func endProcess() {
     queue.removeAll()
     operationsBeforeCrash = nil
   }
 
-  /// The process is gone and the machine restarts.
+  /// Simulates a power loss and restart.
   func crash() {
     endProcess()
     for name in directories.keys.sorted() {
@@ -154,21 +155,21 @@ final class SimulatedDisk: Disk {
           + directory.durable.sorted { $0.key < $1.key })
           .map(\.value)
       }
-      // An inode that is clean stays so: those that are met twice do not change again.
+      // An inode may be listed twice. After its first crash it is clean and does not change again.
       for inode in inodes { inode.crash(&random) }
       directories[name]?.crash(&random)
     }
     if misbehavior == .diskSwapped { swapDisks() }
   }
 
-  /// The first crash's content comes back after the third.
+  /// After the third crash, restores the content from the first crash.
   private func swapDisks() {
     crashes += 1
     if crashes == 1 { earlySnapshot = copy(directories) }
     if crashes == 3, let earlySnapshot { directories = copy(earlySnapshot) }
   }
 
-  /// Returns another disk with what programs see on this one now.
+  /// Returns a new disk with this disk's currently visible content.
   func copy() -> SimulatedDisk {
     let duplicate = SimulatedDisk(random: random.fork())
     duplicate.directories = copy(directories)
@@ -215,7 +216,7 @@ final class SimulatedDisk: Disk {
     queue.append(Submission(operations: operations, token: token))
   }
 
-  /// Runs the next operation. The token's outcome where it was the submission's last.
+  /// Runs the next operation. Returns the token and result if this completes the submission.
   func runNext() -> (token: DiskToken, error: DiskError?)? {
     guard var submission = queue.popFirst() else { return nil }
     if !submission.operations.isEmpty {
@@ -254,7 +255,7 @@ final class SimulatedDisk: Disk {
     case .rename(let source, let target):
       let moved = try inode(source)
       if directory(of: source) == directory(of: target) {
-        // One step of the file system's journal: both names or neither.
+        // A single journal transaction, so the rename is atomic.
         directories[directory(of: source)]?.change(.move(name(of: source), to: name(of: target)))
       } else {
         directories[directory(of: source)]?.change(.remove(name(of: source)))
@@ -268,7 +269,8 @@ final class SimulatedDisk: Disk {
 
   private func createDirectory(_ path: FilePath) {
     if let parent = path.directory { createDirectory(parent) }
-    // A folder's own name is durable at once: an empty folder and none mean the same to everybody.
+    // A new directory is durable immediately, since an empty directory and a missing one are
+    // equivalent.
     if directories[path.text] == nil { directories[path.text] = Directory() }
   }
 

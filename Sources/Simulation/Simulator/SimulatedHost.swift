@@ -5,7 +5,7 @@ import Raft
 import StoreServerCore
 import WAL
 
-/// A machine: its disk, its clocks, and the member that runs on it or does not.
+/// A simulated machine with a disk, clocks and, while it is running, a store member.
 final class SimulatedHost {
   let number: Int
   var id: NodeID
@@ -14,37 +14,39 @@ final class SimulatedHost {
   var member: StoreMember?
   /// Runs instead of the member while the checkpoint is damaged.
   var repair: CheckpointRepair?
-  /// Counts processes: what was planned for an earlier one does not happen.
+  /// Incremented on each start and exit, so that events scheduled for an earlier process are
+  /// ignored.
   var incarnation = 0
-  /// Outlives the process, but not the machine's power.
+  /// Survives a process exit, but not a power loss.
   var appliedMark: AppliedMark?
   var preRestartState = PreRestartState()
-  /// While paused, events wait: the process stands still, its clocks go on.
+  /// While the process is paused, its events are queued and its clocks keep running.
   var isPaused = false
   var inbox: [MemberEvent] = []
   var isDiskBusy = false
   var isResumeScheduled = false
-  /// The disk does nothing before.
+  /// The disk performs no operation before this time.
   var stalledUntil = Instant(nanoseconds: 0)
-  /// The time that every sync takes in addition.
+  /// The additional latency of every sync.
   var syncDelay = Duration.zero
-  /// The same for the log alone. A commit can wait for several other syncs, and so time out.
+  /// The additional latency of log syncs only. A commit can wait for several other syncs, so
+  /// delaying those could make it time out.
   var logSyncDelay = Duration.zero
   /// The disk starts no further operation.
   var isDiskHung = false
-  /// The process dies behind this many further effects.
+  /// The number of further effects after which the process crashes.
   var effectsBeforeCrash: Int?
   /// A disk fault was injected, so the member may stop.
   var mayStop = false
-  /// Its member is being removed, so it may stop for that reason.
+  /// Whether the member is being removed, so it may stop.
   var isBeingRemoved = false
-  /// Its disk is an older copy, so its member has to stop for that reason.
+  /// Whether the disk was replaced with an older copy, so the member must stop.
   var isRolledBack = false
-  /// Its member is gone for good, and nothing starts before another one is given to it.
+  /// Whether the member was permanently removed. Nothing starts until a new member is assigned.
   var isVacant = false
-  /// Monotonic clocks of machines have nothing in common.
+  /// The monotonic clocks of different machines are unrelated.
   let clockOffset: Duration
-  /// Civil time is wrong on each machine in its own way.
+  /// Each machine's wall clock has its own offset.
   var wallOffset: Int64
 
   init(number: Int, plan: FaultPlan, random: inout PRNG) {
@@ -67,7 +69,7 @@ final class SimulatedHost {
   var servesClients: Bool { member != nil && member?.stats.stall != .ownDisk }
   var peerURLs: [String] { ["http://127.0.0.1:\(2380 + number)"] }
 
-  /// Whether this machine's member takes a connection with the other one's.
+  /// Whether this host's member accepts a peer connection with the other host's member.
   func acceptsConnection(to other: SimulatedHost) -> Bool {
     member?.peers.members.contains { $0.id == other.id.value } ?? (repair != nil)
   }
@@ -117,7 +119,7 @@ extension SimulationWorld {
     if let corruption, corruption.victim === host, let part = error.damagedPart {
       return corruption.repair(part)
     }
-    // A crash while recovering and a disk without room are the simulation's own doing.
+    // A crash during recovery and a full disk are injected faults.
     guard error.isSimulated else {
       violations.append("m\(host.number + 1) does not start: \(error)")
       return
@@ -128,8 +130,7 @@ extension SimulationWorld {
     queue.schedule(.start(host: host.number), after: .milliseconds(500))
   }
 
-  /// The process ends without a word; every other time its machine does, too, and what the disk had
-  /// not synced is lost.
+  /// Kills the process. Half of the time, the machine also loses power and its unsynced data.
   func crash(_ number: Int) {
     end(number, losingPower: random.chance(Ratio(1, in: 2)))
   }
@@ -160,7 +161,7 @@ extension SimulationWorld {
     let host = hosts[number]
     guard host.incarnation == incarnation else { return }
     queue.schedule(.tick(host: number, incarnation: incarnation), after: plan.heartbeat)
-    // A process that stands still finds its timer due once, however long that lasted.
+    // A paused process sees only one tick, however long the pause lasted.
     if host.isPaused, host.inbox.contains(where: \.isTick) { return }
     deliver(host, .tick)
   }
@@ -183,7 +184,7 @@ extension SimulationWorld {
 
   func deliver(_ host: SimulatedHost, _ event: MemberEvent) { deliver(host, [event]) }
 
-  /// Steps the member and carries out what it wants.
+  /// Steps the member and performs its effects.
   func deliver(_ host: SimulatedHost, _ events: [MemberEvent]) {
     if host.repair != nil, let corruption { return corruption.stepRepair(events) }
     guard host.member != nil, !events.isEmpty else { return }
@@ -211,7 +212,7 @@ extension SimulationWorld {
     }
   }
 
-  /// When each revision was first applied anywhere, and when it was compacted.
+  /// Records when each revision was first applied on any member, and checks compactions.
   private func recordRevisions(of host: SimulatedHost) {
     guard !isHistoryChecked, let revision = host.member?.revision,
       let compacted = host.member?.compactRevision
@@ -275,7 +276,7 @@ extension SimulationWorld {
       if let mapping = host.disk.map(file) { host.member?.mapReceived(segment, to: mapping) }
     case .stallChanged(let stall):
       guard stall == .ownDisk else { return }
-      // The real member refuses the calls of its clients, which then use another member.
+      // A real member rejects its clients' calls, and they switch to another member.
       for (number, connection) in connections.enumerated() where connection.host == host.number {
         if case .client = connection.owner { closeFromHost(number) }
       }
@@ -362,7 +363,7 @@ extension MemberEvent {
 }
 
 extension MemberError {
-  /// Whether the disk failed as it was told to.
+  /// Whether the error is an injected disk failure.
   var isSimulated: Bool {
     switch self {
     case .disk(let error), .log(.disk(let error)):

@@ -1,12 +1,11 @@
 import Base
 import StoreServerCore
 
-/// Stands in for a cipher. It hides nothing, but what it has sealed opens only under the same key
-/// and in the same place.
+/// A fake cipher. It hides nothing, but sealed data opens only with the same key and context.
 struct SimulatedKey: EncryptionKey {
   let name: UInt64
 
-  /// Returns keys for one start of a member: any of two encrypts, or none.
+  /// Returns the keys for one start of a member: one of two keys encrypts, or none does.
   static func encryption(_ random: inout PRNG) -> Encryption {
     let keys = [SimulatedKey(name: 1), SimulatedKey(name: 2)]
     return Encryption(current: (keys + [nil])[random.below(3)], previous: keys)

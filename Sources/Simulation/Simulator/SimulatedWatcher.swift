@@ -2,8 +2,7 @@ import Base
 import EtcdAPI
 import StoreClientCore
 
-/// Somebody who watches through the product's client, which goes on where it was when a connection
-/// is lost.
+/// A simulated watcher that uses the real client, which resumes the watch after a lost connection.
 struct SimulatedWatcher {
   let request: WatchCreateRequest
   var random: PRNG
@@ -37,8 +36,7 @@ extension SimulationWorld {
     watchers[number].client?.handle(.watch(StoreWatchID(watchers[number].nextWatch), request))
   }
 
-  /// Watchers lose their connections now and then, so that every member serves some of each watch's
-  /// life.
+  /// Periodically breaks a watcher's connections, so that every member serves part of each watch.
   func moveWatch(_ number: Int) {
     guard !isFaultFree else { return }
     watchers[number].client?.breakConnections()

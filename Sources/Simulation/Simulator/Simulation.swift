@@ -5,10 +5,10 @@ import Raft
 import StoreClientCore
 import WAL
 
-/// Real members under simulated clocks, disks, networks and clients: one seed, one run, always the
-/// same.
+/// Runs real members with simulated clocks, disks, networks and clients. A seed always produces the
+/// same run.
 public enum Simulation {
-  /// How much happened, to see that faults were met and things got done.
+  /// Counters that show that faults occurred and work was done.
   public struct Counters: Equatable, Sendable {
     public var starts = 0
     public var crashes = 0
@@ -21,22 +21,22 @@ public enum Simulation {
     public var unknownOutcomes = 0
     public var events = 0
     public var samples = 0
-    /// Answers to calls that came as soon as a member had started.
+    /// Responses to calls that were sent immediately after a member started.
     public var firstResponses = 0
-    /// Compactions that a leader proposed by itself, and those of anybody that members finished.
+    /// Compactions that a leader proposed automatically, and all compactions that members finished.
     public var autoCompactions = 0
     public var compactions = 0
     public var checkpoints = 0
     public var snapshots = 0
     public var leaseEnds = 0
     public var searchSteps = 0
-    /// Members that were removed, and whose successors joined.
+    /// Members that were removed and replaced.
     public var replacements = 0
-    /// Members that were refused because their disks were older copies.
+    /// Members that were rejected because their disks were older copies.
     public var rollbacks = 0
     /// Snapshots that were installed while another member was in the middle of a compaction.
     public var snapshotsInCompaction = 0
-    /// Restores and rescues.
+    /// Disaster recoveries, from a backup or a surviving member.
     public var disasters = 0
     /// Files that were damaged, reads that found damage, and checkpoints repaired from a peer.
     public var corruptions = 0
@@ -49,31 +49,31 @@ public enum Simulation {
     public init() {}
   }
 
-  /// A lie told to the members or to the clients, which the checkers must notice.
+  /// Deliberately incorrect behavior of the environment, which the checkers must detect.
   public enum Misbehavior: Hashable, Sendable, CaseIterable {
-    /// The disk says that it synced, and did not.
+    /// The disk acknowledges syncs without performing them.
     case syncsLost
-    /// Reads are asked to be serializable behind the client's back.
+    /// Linearizable reads are silently changed to serializable.
     case readsStale
     /// Writes reach the member twice.
     case writesRepeated
     /// Some watch responses are lost on an open connection.
     case eventsLost
-    /// Leases are granted for a second less than the client asked for and was told.
+    /// Leases are granted for one second less than the client requested.
     case leasesShortened
     /// A restart finds an older state of the disk.
     case diskSwapped
-    /// History goes that is to be kept.
+    /// History that should be retained is compacted.
     case historyCut
-    /// Members keep all history that no client compacts, though they are to compact it.
+    /// Members skip automatic compaction although it is configured.
     case historyHoarded
   }
 
   public struct Report: Equatable, Sendable {
     public let seed: UInt64
-    /// A hash of everything that happened: equal in every run of the seed by the same program.
+    /// A hash of all events. It is the same for every run of a seed with the same binary.
     public let trace: UInt64
-    /// What a checker refuses, in words; empty where the run was right.
+    /// The violations that the checkers found; empty if the run passed.
     public let violations: [String]
     public let counters: Counters
     /// Terms that had a leader.
@@ -81,7 +81,7 @@ public enum Simulation {
     public let revision: Int64
   }
 
-  /// The names of the mistakes that checkers must find.
+  /// The names of the deliberate bugs that the checkers must detect.
   public static let plantedBugs =
     RaftPlantedBug.allCases.map(\.rawValue) + StorePlantedBug.allCases.map(\.rawValue)
     + KeySpacePlantedBug.allCases.map(\.rawValue) + ClientPlantedBug.allCases.map(\.rawValue)
@@ -105,7 +105,7 @@ public enum Simulation {
     return run(world, seed)
   }
 
-  /// Runs one seed, always in the same way. Without a sabotage, every third seed replaces members.
+  /// Runs one seed deterministically. Without `misbehavior`, every third seed replaces members.
   public static func run(seed: UInt64, misbehavior: Misbehavior? = nil) -> Report {
     guard misbehavior == nil else {
       return run(SimulationWorld(seed: seed, misbehavior: misbehavior), seed)

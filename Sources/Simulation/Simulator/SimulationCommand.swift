@@ -5,7 +5,8 @@ public struct SimulationCommand: Sendable {
   private let printLine: @Sendable (String) -> Void
   private let printError: @Sendable (String) -> Void
 
-  /// `printLine` prints a line of the result, and `printError` one about a wrong flag.
+  /// `printLine` prints a line of the result, and `printError` prints an error about an invalid
+  /// flag.
   public init(
     printLine: @escaping @Sendable (String) -> Void,
     printError: @escaping @Sendable (String) -> Void
@@ -206,7 +207,7 @@ public struct SimulationCommand: Sendable {
     return missed == 0 ? 0 : 1
   }
 
-  /// Returns the first violation in a run with this bug; nil where the checkers find none.
+  /// Returns the first violation in a run with this bug, or nil if the checkers find none.
   private func violation(of bug: String, seed: UInt64) -> String? {
     if Simulation.plantedBugs.contains(bug) {
       return Simulation.run(seed: seed, plantedBug: bug).violations.first

@@ -6,7 +6,7 @@ import StoreServerCore
 extension SimulationWorld {
   // MARK: - Hashes of states
 
-  /// Asks every member for the hash of its state, as etcd's corruption check does.
+  /// Requests the state hash of every member, as etcd's corruption check does.
   func sample() {
     for host in hosts where host.member != nil {
       let connection = openConnection(.prober, to: host.number)
@@ -20,7 +20,7 @@ extension SimulationWorld {
     if !isFaultFree { queue.schedule(.sample, after: .milliseconds(300 + random.below(700))) }
   }
 
-  /// Asks the member for a compaction; whether it comes is the store's affair.
+  /// Requests a compaction from a random member, without waiting for the result.
   func compact(at revision: Int64) {
     retention.recordRequest(revision)
     sendCompaction(to: revision)
@@ -49,10 +49,10 @@ extension SimulationWorld {
     }
   }
 
-  // MARK: - The end
+  // MARK: - Final checks
 
-  /// After the faults: every member serves, everything acknowledged is there, and one order
-  /// explains what everybody saw.
+  /// Checks after the faults that every member serves, no acknowledged write is lost, and the
+  /// history is linearizable.
   func finish() {
     guard violations.isEmpty else { return }
     for host in hosts {
@@ -79,7 +79,7 @@ extension SimulationWorld {
     check(end)
   }
 
-  /// Without faults for long enough, members have compacted in time.
+  /// Checks that members have compacted on time, if there were no faults for long enough.
   func checkRetention() {
     guard let faultFreeSince, queue.now - faultFreeSince >= retention.retentionMax + .seconds(4)
     else { return }
@@ -90,7 +90,7 @@ extension SimulationWorld {
     violations += retention.violations
   }
 
-  /// One call that must be answered.
+  /// Performs one call that must succeed.
   @discardableResult
   func call(_ request: SimulatedRequest, at host: Int) -> SimulatedResponse? {
     guard violations.isEmpty else { return nil }

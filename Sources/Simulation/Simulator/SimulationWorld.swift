@@ -4,8 +4,8 @@ import Raft
 import StoreClientCore
 import StoreServerCore
 
-/// Three real members and their clients under one clock, one random source and one list of what
-/// happens next: nothing else decides anything, so a seed replays.
+/// Real store members and their clients, driven by one clock, one random source and one event
+/// queue. Nothing else affects a run, so a seed replays exactly.
 final class SimulationWorld {
   enum ScheduledEvent {
     case tick(host: Int, incarnation: Int)
@@ -33,7 +33,7 @@ final class SimulationWorld {
     case control(ControlCluster.ScheduledEvent)
   }
 
-  /// What a client's stream carries back.
+  /// A message or final status on a client's stream.
   enum Reply {
     case message(stream: UInt32, Bytes, isLast: Bool)
     case end(stream: UInt32, EtcdStatus)
@@ -47,9 +47,9 @@ final class SimulationWorld {
   var hosts: [SimulatedHost]
   var links: [[SimulatedLink]]
   var connections: [ClientConnection] = []
-  /// Those of users, watchers, processes, nodes and observers; one for each of their lives.
+  /// The clients of users, watchers, processes, nodes and observers, one per incarnation.
   var clients: [SimulatedClient] = []
-  /// What every client does wrong.
+  /// The deliberate bug that is enabled in every client.
   var clientBug: ClientPlantedBug?
   var users: [StoreUser]
   var watchers: [SimulatedWatcher]
@@ -60,7 +60,7 @@ final class SimulationWorld {
   var retention: RetentionChecker
   var violations: [String] = []
   var counters = Simulation.Counters()
-  /// No fault begins and no ordinary call is made from here on.
+  /// Once set, no new fault and no ordinary call starts.
   var isFaultFree = false
   /// When the last fault ended.
   var faultFreeSince: Instant?
@@ -69,17 +69,17 @@ final class SimulationWorld {
   var nextLease: Int64 = 1
   /// When each revision was first applied.
   var revisionTimes: [Instant] = []
-  /// What runs on the store, where this is more than a history of the store alone.
+  /// The control plane that runs on the store, if any.
   var control: ControlCluster?
-  /// Replaces members, in the histories that are about that.
+  /// Replaces members, in the runs that test replacement.
   var administrator: Administrator?
   var disaster: DisasterRecovery?
   var corruption: Corruption?
   var access: AccessScenario?
   var diskScenario: DiskScenario?
-  /// The history has been checked, and revisions do not follow it any more.
+  /// Whether the history has been checked. Later revisions are not recorded.
   var isHistoryChecked = false
-  /// Each start of a member has another key for its files, or none.
+  /// Whether each start of a member uses a randomly chosen encryption key, or none.
   var changesKeys = false
 
   convenience init(seed: UInt64, misbehavior: Simulation.Misbehavior?) {
@@ -108,7 +108,7 @@ final class SimulationWorld {
 
   // MARK: - The run
 
-  /// The members and what befalls them.
+  /// Schedules the members' starts, the first fault and the first state sample.
   func startStore() {
     for host in hosts.indices { queue.schedule(.start(host: host), after: .milliseconds(host)) }
     queue.schedule(.fault, after: .milliseconds(1_500))
@@ -128,7 +128,7 @@ final class SimulationWorld {
     finish()
   }
 
-  /// Lets things happen until a time or until a condition holds; says whether it does.
+  /// Processes events until `end` or until a condition holds. Returns whether it holds.
   @discardableResult
   func runUntil(_ end: Instant, _ isDone: () -> Bool) -> Bool {
     while violations.isEmpty {

@@ -3,15 +3,15 @@ import EtcdAPI
 import Protobuf
 import StoreClientCore
 
-/// Somebody who uses the store through the product's client: a call at a time, each with a new
-/// value, and perhaps a lease that is kept alive beside them.
+/// A simulated user of the real store client. It sends one call at a time, each with a unique
+/// value, and may also keep a lease alive.
 struct StoreUser {
   var random: PRNG
   var client: SimulatedClient?
   var nextCall: UInt64 = 0
-  /// The call under way, and its place in the history.
+  /// The call in progress, and its index in the history.
   var pending: (id: StoreCallID, operation: Int)?
-  /// `since`: no renewal that is still to be heard of was sent earlier.
+  /// The active keep-alive. No renewal whose response is outstanding was sent before `since`.
   var renewal: (id: StoreCallID, lease: Int64, since: Instant, left: Int)?
 
   init(random: PRNG) {
@@ -25,7 +25,7 @@ struct StoreUser {
 }
 
 extension SimulationWorld {
-  /// One turn of a user. Now and then a new process takes the place of the old one.
+  /// Runs one iteration of a user. Occasionally its process is replaced with a new one.
   func runUser(_ number: Int) {
     guard users[number].pending == nil, !isFaultFree else { return }
     if users[number].client == nil || users[number].random.chance(Ratio(1, in: 20)) {
@@ -62,10 +62,10 @@ extension SimulationWorld {
     users[number].client?.handle(.call(id, request.unary))
   }
 
-  /// Nobody will hear whether it was done.
+  /// Abandons the pending call, leaving its outcome unknown.
   func abandonCall(_ number: Int) {
     guard let pending = users[number].pending else { return }
-    // No client's time for a request is longer.
+    // No client has a longer request timeout.
     if queue.now - history.operations[pending.operation].startedAt > .seconds(11) {
       violations.append("a client never ends \(history.operations[pending.operation].request)")
     }
@@ -78,7 +78,7 @@ extension SimulationWorld {
     queue.schedule(.act(user: number), after: .milliseconds(1 + users[number].random.below(120)))
   }
 
-  // MARK: - Answers
+  // MARK: - Responses
 
   private func handleReport(_ report: ClientCore.Report, by number: Int) {
     guard case .responded(let id, _, let result) = report else { return }
@@ -106,14 +106,14 @@ extension SimulationWorld {
     case .failure(.status(let status)):
       counters.rejections += 1
       switch status.code {
-      // InvalidArgument, NotFound, ResourceExhausted, FailedPrecondition, OutOfRange: told before
-      // anything was changed. No other refusal has a cause here.
+      // InvalidArgument, NotFound, ResourceExhausted, FailedPrecondition and OutOfRange are
+      // returned before anything is changed. No other rejection is expected here.
       case 3, 5, 8, 9, 11:
         history.operations[operation].outcome = .refused(status, at: queue.now)
       case 1, 4, 14: break
       default: violations.append("\(request) ends with \(status)")
       }
-    // It may have been carried out, or still be.
+    // The call may have been applied, or may still be.
     case .failure(.timedOut), .failure(.outcomeUnknown): counters.unknownOutcomes += 1
     case .failure(let error): violations.append("\(request) ends with \(error)")
     }
@@ -133,7 +133,7 @@ extension SimulationWorld {
     users[number].client?.handle(.keepAlive(id, lease: lease))
   }
 
-  /// A failure is the last that is heard of a lease's renewals.
+  /// Handles a keep-alive result. A failure ends the lease's renewals.
   private func handleRenewal(_ result: Result<Bytes, StoreError>, by number: Int) {
     guard case .success(let responseBytes) = result, let renewal = users[number].renewal else {
       users[number].renewal = nil
@@ -141,14 +141,14 @@ extension SimulationWorld {
     }
     renewals.append((renewal.lease, renewal.since))
     do throws(ProtobufError) {
-      // The next one leaves no earlier.
+      // The next renewal is sent no earlier than this.
       let ttl = try LeaseKeepAliveResponse(decoding: responseBytes).ttl
       users[number].renewal?.since = queue.now + .milliseconds(ttl * 1_000 / 3)
     } catch {
       violations.append("a renewal's answer that cannot be read: \(error)")
     }
     users[number].renewal?.left -= 1
-    // What ends a lease must have come before the last read.
+    // Stop renewing after the faults, so that the lease expires before the final read.
     guard renewal.left == 1 || isFaultFree else { return }
     users[number].renewal = nil
     users[number].client?.handle(.cancelCall(renewal.id))

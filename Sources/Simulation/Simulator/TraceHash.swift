@@ -1,6 +1,6 @@
 import Base
 
-/// Folds everything that happens into one number (FNV-1a): two runs of a seed must agree on it.
+/// Hashes all events of a run (FNV-1a). Two runs of a seed must produce the same value.
 struct TraceHash {
   private(set) var value: UInt64 = 0xCBF2_9CE4_8422_2325
 

@@ -4,7 +4,8 @@ import Protobuf
 import StoreClientCore
 
 extension SimulationWorld {
-  /// What a client asks next. Every value is written once, so that a value names its write.
+  /// Returns a client's next request. Every value is written only once, so a value identifies its
+  /// write.
   func nextRequest(_ random: inout PRNG) -> SimulatedRequest {
     let key = Bytes("k\(random.below(6))")
     switch random.below(100) {
@@ -28,7 +29,7 @@ extension SimulationWorld {
     }
   }
 
-  /// The greatest revision that a client was told.
+  /// The revision in the most recent client response.
   var knownRevision: Int64 {
     for operation in history.operations.reversed() {
       if case .answered(let response, _) = operation.outcome { return response.revision }
@@ -69,7 +70,7 @@ extension SimulationWorld {
     return range
   }
 
-  /// A compare-and-swap over one or two keys, on what was last seen or on a guess.
+  /// Returns a compare-and-swap on one or two keys, based on the last observed state or a guess.
   private func nextTransaction(_ key: Bytes, _ random: inout PRNG) -> TxnRequest {
     let other = Bytes("k\(6 + random.below(2))")
     var txn = TxnRequest()
@@ -113,7 +114,7 @@ extension SimulationWorld {
 }
 
 extension SimulatedRequest {
-  /// As the product's clients send it.
+  /// The request as the real client sends it.
   var unary: UnaryRequest {
     switch self {
     case .range(let request): .range(request)
@@ -127,7 +128,7 @@ extension SimulatedRequest {
     }
   }
 
-  /// Reads the answer to this request.
+  /// Decodes the response to this request.
   func response(_ bytes: Bytes) throws(ProtobufError) -> SimulatedResponse {
     switch self {
     case .range: .range(try RangeResponse(decoding: bytes))

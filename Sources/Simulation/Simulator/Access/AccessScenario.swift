@@ -5,8 +5,8 @@ import Protobuf
 import Raft
 import StoreServerCore
 
-/// Users and locks under faults: no two clients hold a lock at once, and a permission stays
-/// revoked at every member, whichever leads.
+/// Tests users and locks under faults: no two clients hold a lock simultaneously, and a revoked
+/// permission stays revoked on every member, across leader changes.
 final class AccessScenario {
   let calls: ScriptedCalls
   private unowned let world: SimulationWorld
@@ -92,7 +92,7 @@ final class AccessScenario {
 
   private func use(_ key: Bytes) {
     // A member that has not yet seen authentication enabled ignores tokens. The write is then
-    // refused with an error that both etcd's client and ours retry.
+    // rejected with an error that both etcd's client and Keelson's retry.
     let mayIgnoreToken = appliedIndexes.contains { $0 < enabledIndex ?? $0 }
     calls.call(.put, PutRequest(key: key, value: key), as: Self.app) { [unowned self] status in
       if status == .userNameEmpty, mayIgnoreToken { return use(key) }
@@ -114,7 +114,7 @@ final class AccessScenario {
     }
   }
 
-  /// Reads or writes a key after its revocation was acknowledged, as the user or as nobody.
+  /// Reads or writes a key after its revocation was acknowledged, as the user or unauthenticated.
   private func probe() {
     let key = revokedKeys.isEmpty ? nil : revokedKeys.suffix(1 + world.random.below(4)).first
     let identity = key == nil || world.random.chance(Ratio(1, in: 4)) ? nil : Self.app

@@ -7,7 +7,7 @@ import StoreServerCore
 /// Timers and single calls to random members, for clients that are written as closures.
 final class ScriptedCalls {
   private unowned let world: SimulationWorld
-  /// By number and by connection. Both are looked up only.
+  /// Keyed by timer number and by connection. Neither is iterated, so their order does not matter.
   private var timers: [Int: () -> Void] = [:]
   private var completions: [Int: (EtcdStatus) -> Void] = [:]
   private var timerCount = 0

@@ -1,10 +1,10 @@
 import Base
 public import EtcdAPI
 
-/// Whether every acknowledged write is there at the end: no key is older than the last change of it
-/// that a client was told of.
+/// Checks that no acknowledged write is lost: at the end, no key is older than its last
+/// acknowledged change.
 public enum AcknowledgedWriteChecker {
-  /// `end`: a read of all keys after everything else.
+  /// `end` is a final read of all keys.
   public static func check(_ operations: [Operation], end: RangeResponse) -> [String] {
     var violations: [String] = []
     let revision = end.header?.revision ?? 0
@@ -28,7 +28,7 @@ public enum AcknowledgedWriteChecker {
     return violations.sorted()
   }
 
-  /// The keys that an answered request put.
+  /// Returns the keys that a completed request put.
   private static func putKeys(_ request: SimulatedRequest, _ response: SimulatedResponse) -> [Bytes]
   {
     switch (request, response) {

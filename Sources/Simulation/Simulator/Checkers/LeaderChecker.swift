@@ -1,7 +1,7 @@
 public import Base
 public import Raft
 
-/// Whether each term has at most one leader (Raft §5.2, Election Safety).
+/// Checks that each term has at most one leader (Raft §5.2, Election Safety).
 public struct LeaderChecker: Sendable {
   public private(set) var violations: [String] = []
   private var leaders: [Term: NodeID] = [:]
@@ -9,10 +9,10 @@ public struct LeaderChecker: Sendable {
 
   public init() {}
 
-  /// How many terms had a leader.
+  /// The number of terms that had a leader.
   public var termCount: Int { formerTermCount + leaders.count }
 
-  /// Begins anew for another cluster.
+  /// Resets the recorded terms for a new cluster.
   mutating func resetTerms() {
     (formerTermCount, leaders) = (termCount, [:])
   }

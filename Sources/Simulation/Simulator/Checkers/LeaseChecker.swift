@@ -1,13 +1,13 @@
 public import Base
 
-/// Whether every lease lived as long as it was granted: from the beginning of the grant, or of the
-/// last renewal that was answered, at least its time to live. It may live longer.
+/// Checks that every lease lasted at least its TTL, measured from the start of its grant or of its
+/// last acknowledged renewal. It may last longer.
 public struct LeaseChecker: Sendable {
   private struct LeaseRecord: Sendable {
     var seconds: Int64
-    /// No end before.
+    /// The earliest time at which the lease may expire.
     var until: Instant
-    /// A client asked for its end, which may come at any time from here on.
+    /// When a client first requested revocation. The lease may end at any later time.
     var revokedFrom: Instant?
   }
 
@@ -16,32 +16,33 @@ public struct LeaseChecker: Sendable {
 
   public init() {}
 
-  /// A grant was answered. `startedAt`: when it was asked for.
+  /// Records a successful grant. `startedAt` is when it was requested.
   public mutating func granted(_ id: Int64, seconds: Int64, startedAt: Instant) {
     let until = startedAt + .seconds(seconds)
     records[id] = LeaseRecord(seconds: seconds, until: until, revokedFrom: records[id]?.revokedFrom)
   }
 
-  /// A renewal was answered with a time to live.
+  /// Records a successful renewal.
   public mutating func renewed(_ id: Int64, startedAt: Instant) {
     guard let record = records[id] else { return }
     records[id]?.until = max(record.until, startedAt + .seconds(record.seconds))
   }
 
-  /// A client asked for the lease's end, whatever came of it.
+  /// Records a revocation request, regardless of its outcome.
   public mutating func revoked(_ id: Int64, startedAt: Instant) {
     guard let record = records[id] else { return }
     records[id]?.revokedFrom = min(record.revokedFrom ?? startedAt, startedAt)
   }
 
-  /// A client saw that the lease is no more: a key of it went, or the store does not know it.
+  /// Records that a client saw the lease end: one of its keys was deleted, or the store does not
+  /// know it.
   public mutating func observedExpired(_ id: Int64, at instant: Instant) {
     guard let record = records[id], instant < record.until else { return }
     if let revokedFrom = record.revokedFrom, instant >= revokedFrom { return }
     violations.append(
       "lease \(id) of \(record.seconds) s ended before \(record.until.nanoseconds) ns: gone at "
         + "\(instant.nanoseconds) ns")
-    // Once is enough.
+    // Report each lease only once.
     records[id] = nil
   }
 }

@@ -1,37 +1,37 @@
 import Base
 public import EtcdAPI
 
-/// Whether one order of all operations explains every answer and agrees with real time: keys one by
-/// one and transactions over several.
+/// Checks that one order of all operations, both single-key and transactions, explains every
+/// response and is consistent with real time.
 ///
-/// The store numbers its changes, so the order of those that were answered is known: the search is
-/// only for the revisions that nobody was told of, which unanswered writes and ended leases made.
-/// Exponential at worst, hence bounded; a bound that is met counts as a violation.
+/// Revisions give the order of acknowledged writes, so the search covers only unacknowledged
+/// revisions, created by writes without a response or by lease expiry. It is exponential in the
+/// worst case and therefore bounded; reaching the bound counts as a violation.
 public struct LinearizabilityChecker {
   public struct Result: Sendable {
     public var violations: [String] = []
-    /// The events of each revision, as the order that was found has them.
+    /// The events of each revision in the order that was found.
     public var events: [Int64: [Event]] = [:]
-    /// The revisions that the end of a lease made, and whose.
+    /// The lease ID for each revision that a lease expiry created.
     public var leaseEnds: [Int64: Int64] = [:]
-    /// Steps of the search.
+    /// The number of search steps.
     public var steps = 0
   }
 
-  /// Revisions tried in all before the check is given up.
+  /// The total number of revisions to try before giving up.
   public static let stepsMax = 20_000
 
   private let operations: [Operation]
   private let times: RevisionTimeline
-  /// Answered changes, by the revision that they made.
+  /// The acknowledged write that created each revision.
   private var producers: [Int64: Int] = [:]
-  /// Answers to compare with the state at a revision.
+  /// The operations whose responses must match the state at each revision.
   private var readers: [Int64: [Int]] = [:]
   private var revocations: [Int64: [Int]] = [:]
   private var unknown: [Int] = []
-  /// What anybody saw of a revision: the keys that it wrote, nil for a deletion.
+  /// The observed writes of each revision. A nil value is a deletion.
   private var evidence: [Int64: [(key: Bytes, value: Bytes?)]] = [:]
-  /// The keys that each revision is known to have put, even if nobody saw the value.
+  /// The keys that each revision is known to have put, even if the value was not observed.
   private var putKeys: [Int64: Set<Bytes>] = [:]
   /// For each key and revision that wrote it, the latest revision at which it was still unchanged.
   private var unchangedUntil: [Bytes: [Int64: Int64]] = [:]
@@ -104,7 +104,8 @@ public struct LinearizabilityChecker {
 
   // MARK: - Real time
 
-  /// What was answered before an operation began is reflected in its answer; a change comes after.
+  /// Checks that each response reflects all revisions acknowledged before its operation started,
+  /// and that a write has a later revision.
   private mutating func checkRealTime() {
     for operation in operations where operation.isLinearizable {
       guard case .answered(let response, _) = operation.outcome else { continue }
@@ -160,7 +161,7 @@ public struct LinearizabilityChecker {
     }
   }
 
-  /// Makes the next revision by the write that is known for it, or by the first that may have.
+  /// Applies the next revision, using its known write or else the first candidate.
   private mutating func advance(
     _ state: inout ModelStore, used: inout Set<Int>, choices: inout [Choice]
   ) -> String? {
@@ -184,7 +185,8 @@ public struct LinearizabilityChecker {
     return apply(candidate, &state)
   }
 
-  /// Returns to the newest choice with a candidate left and takes that; false where none is.
+  /// Returns to the newest choice with a remaining candidate and applies it. Returns false if there
+  /// is none.
   private mutating func backtrack(
     _ state: inout ModelStore, _ used: inout Set<Int>, _ choices: inout [Choice]
   ) -> Bool {
@@ -207,8 +209,8 @@ public struct LinearizabilityChecker {
     for revision: Int64, _ state: ModelStore, _ used: Set<Int>
   ) -> [Candidate] {
     var list: [Candidate] = []
-    // A revocation that was answered with this revision made it, or came behind who did and found
-    // the lease without keys.
+    // A revocation acknowledged at this revision either created it, or came later and found no keys
+    // on the lease.
     for index in revocations[revision] ?? [] {
       guard case .leaseRevoke(let request) = operations[index].request,
         state.leases.contains(request.id)
@@ -273,7 +275,7 @@ public struct LinearizabilityChecker {
     }
   }
 
-  /// Compares the answers that the state at this revision gave.
+  /// Checks the responses at this revision against the state, and describes the first mismatch.
   private func readMismatch(_ state: ModelStore) -> String? {
     for index in readers[state.revision] ?? [] {
       let operation = operations[index]
@@ -296,7 +298,7 @@ public struct LinearizabilityChecker {
 }
 
 extension Operation {
-  /// Whether it could make a revision.
+  /// Whether the operation could create a revision.
   var mayCreateRevision: Bool {
     switch request {
     case .put, .deleteRange, .transaction, .leaseRevoke: true
@@ -306,7 +308,7 @@ extension Operation {
 }
 
 extension SimulatedResponse {
-  /// Whether it answers a request that made a revision.
+  /// Whether the request created a revision.
   var createdRevision: Bool {
     switch self {
     case .put: true
@@ -324,7 +326,7 @@ extension SimulatedResponse {
   }
 }
 
-/// The greatest revision that any client knew of, by time.
+/// The highest revision known to any client over time.
 struct RevisionTimeline {
   private var points: [(at: Instant, revision: Int64)] = []
 

@@ -1,13 +1,13 @@
 import Base
 import EtcdAPI
 
-/// The key space as a few lines of Swift: what the real one is compared with.
+/// A minimal reference model of the key space, for comparison with the real store.
 struct ModelStore {
   private(set) var revision: Int64 = 1
   private(set) var keys: [Bytes: KeyValue] = [:]
 
-  /// The response without headers that a write must give, and the events that it makes: the next
-  /// revision's, or none where it changes nothing.
+  /// Applies a request. Returns the expected response without headers, and the events of the new
+  /// revision; there are none if nothing changed.
   mutating func apply(_ request: SimulatedRequest) -> (
     response: SimulatedResponse?, events: [Event]
   ) {
@@ -27,7 +27,7 @@ struct ModelStore {
     return (response, pending.events)
   }
 
-  /// A lease's keys go in one revision.
+  /// Deletes all keys of a lease in one revision.
   mutating func endLease(_ id: Int64) -> [Event] {
     var pending = Transaction(keys: keys, main: revision + 1)
     pending.endLease(id)
@@ -35,7 +35,7 @@ struct ModelStore {
     return pending.events
   }
 
-  /// The leases that hold keys, ascending.
+  /// The IDs of the leases that have keys, in ascending order.
   var leases: [Int64] { Set(keys.values.map(\.lease)).subtracting([0]).sorted() }
 
   private mutating func finish(_ pending: Transaction) {
@@ -50,7 +50,7 @@ struct ModelStore {
     return key >= start && key < end
   }
 
-  /// One request under way.
+  /// The state of one request in progress.
   private struct Transaction {
     var keys: [Bytes: KeyValue]
     let main: Int64
@@ -131,7 +131,7 @@ struct ModelStore {
       case .createRevision(let value): return holds(compare.result, kv?.createRevision ?? 0, value)
       case .modRevision(let value): return holds(compare.result, kv?.modRevision ?? 0, value)
       case .lease(let value): return holds(compare.result, kv?.lease ?? 0, value)
-      // A value of a key that is not there equals nothing (etcd: the compare fails).
+      // As in etcd, a value comparison on a missing key fails.
       case .value(let value): return kv.map { holds(compare.result, $0.value, value) } ?? false
       case nil: preconditionFailure("the workload names what it compares")
       }

@@ -1,31 +1,32 @@
 public import Base
 
-/// Whether history is kept for as long as it must be, and no longer than it may: what nobody asked
-/// to compact is there for a retention, and gone some time after that.
+/// Checks that history is retained for the retention period, unless a client requests compaction,
+/// and is compacted within a limited time after that.
 public struct RetentionChecker: Sendable {
   public private(set) var violations: [String] = []
   private let retention: Duration?
   private var requestedRevisions: Set<Int64> = []
   private var compactedRevision: Int64 = 0
 
-  /// nil: nothing is compacted but what clients ask for.
+  /// With a nil retention, only client requests cause compaction.
   public init(retention: Duration?) {
     self.retention = retention
   }
 
-  /// What is just too young waits for the next compaction; samples and ticks come in between.
+  /// The longest time that a revision may be retained. A revision that just misses a compaction
+  /// waits for the next, plus sampling and tick delays.
   var retentionMax: Duration {
     guard let retention else { return .zero }
     return retention * 2 + retention / 10 + .seconds(2)
   }
 
-  /// A client asks to compact up to a revision.
+  /// Records a client's request to compact up to a revision.
   public mutating func recordRequest(_ revision: Int64) {
     requestedRevisions.insert(revision)
   }
 
-  /// A member's history is compacted up to a revision, 0 for not at all. `creationTimes`: when each
-  /// revision was first there, by its number.
+  /// Checks that a member may have compacted up to a revision, which is 0 if it has not compacted.
+  /// `creationTimes` has the creation time of each revision.
   public mutating func compacted(
     through revision: Int64, at now: Instant, creationTimes: [Instant]
   ) {
@@ -37,7 +38,8 @@ public struct RetentionChecker: Sendable {
     violations.append("revision \(revision) is compacted after \(age)")
   }
 
-  /// A member that has had a leader for `retentionMax` keeps what came behind a revision.
+  /// Checks that a member retains no overdue history after a revision. The member must have had a
+  /// leader for `retentionMax`.
   public mutating func checkRetained(
     since revision: Int64, at now: Instant, creationTimes: [Instant]
   ) {

@@ -1,9 +1,9 @@
 public import Base
 
-/// Whether members that stand at one revision hold one state: etcd's corruption check, at every
-/// revision at which two of them were asked.
+/// Checks that members have the same state at the same revision, like etcd's corruption check, for
+/// every revision at which two members were sampled.
 public struct StateChecker: Sendable {
-  /// A hash of all that lies between a compaction and a revision.
+  /// A hash of the history between a compaction and a revision.
   public struct Sample: Equatable, Sendable {
     public let member: NodeID
     public let compactRevision: Int64

@@ -6,8 +6,8 @@ public import EtcdAPI
 /// (atomic), across connections without a gap (resumable), and all events up to the revision of a
 /// progress notification before it (bookmarkable).
 public enum WatchChecker {
-  /// `events`: what happened at each revision. `last`: the revision that every watcher had time to
-  /// reach.
+  /// `events` has the events of each revision. `last` is the revision that every watcher had time
+  /// to reach.
   public static func check(
     _ watches: [WatchRecord], events: [Int64: [Event]], last: Int64
   ) -> [String] {
@@ -20,7 +20,7 @@ public enum WatchChecker {
     }
   }
 
-  /// A run that a compaction ended may lack its last events; nothing in between.
+  /// A run that ended with a compaction may lack its last events, but must have no gaps.
   private static func problem(
     in run: WatchRecord.Run, of request: WatchCreateRequest, events: [Int64: [Event]],
     last: Int64?
@@ -71,7 +71,7 @@ public enum WatchChecker {
     return expectedEvents
   }
 
-  /// The previous value counts only where the watcher asked for it, and it may be compacted away.
+  /// Removes the previous value, which is present only on request and may have been compacted.
   private static func normalized(_ event: Event, _ request: WatchCreateRequest) -> Event {
     var event = event
     event.prevKv = nil

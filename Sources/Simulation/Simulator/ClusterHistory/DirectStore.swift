@@ -7,7 +7,7 @@ import Protobuf
 final class DirectStore {
   var now = WallTime(milliseconds: 0)
   private var space = KeySpace()
-  /// By the number of the stream; nil once it is closed.
+  /// The watches by stream number; nil for a closed stream.
   private var watches: [(client: Int, id: StoreWatchID)?] = []
   private var queues: [Int: [StoreEvent]] = [:]
   private var output = WatchOutput()

@@ -1,24 +1,24 @@
 import ReconcilerKit
 
-/// Describes one run of a simulated cluster: which reconcilers run, what the user does, and what
-/// must hold meanwhile and at the end.
+/// Describes one run of a simulated cluster: its reconcilers, the user's actions, and the
+/// conditions that must hold during and after the run.
 protocol ClusterScenario {
   /// The reconcilers of the controller manager's processes.
   var reconcilers: [any Reconciler] { get }
-  /// The user carries these out one after the other, while faults strike.
+  /// The user performs these in order while faults are injected.
   var actions: [UserAction] { get }
-  /// These see every revision, beside the checkers that all stories have.
+  /// Checkers that run on every revision, in addition to those of all scenarios.
   var checkers: [any HistoryChecker] { get }
-  /// Each must be reached in every run, since a story in which nothing happens proves nothing.
+  /// Events that must occur in every run, so that a scenario cannot pass by doing nothing.
   var milestones: [Milestone] { get }
-  /// Says what is not yet as it must be at the end. Once the user is done and this is empty, it
-  /// must stay empty, and nothing may be read or written any more.
+  /// Returns the differences from the expected end state. Once the user is done and the result is
+  /// empty, it must stay empty, with no further reads or writes.
   func differences(in cluster: ControlCluster) -> [String]
 }
 
-/// A thing that must happen at some revision of a run.
+/// An event that must occur at some revision of a run.
 struct Milestone {
-  /// Names it in reports: `a pod is evicted`.
+  /// The name used in reports, such as `a pod is evicted`.
   let name: String
   let isReached: (ObservedRevision.Change) -> Bool
 

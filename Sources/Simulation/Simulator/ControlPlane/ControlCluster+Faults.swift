@@ -25,7 +25,7 @@ extension ControlCluster {
     case .stallConnections:
       process.client?.stall(for: .milliseconds(500 + world.random.below(15_000)))
     case .laggardTakesOver:
-      // It wins an election while it has not heard of the pods that its predecessor made.
+      // The process wins an election before it has observed the pods that its predecessor created.
       process.client?.laggingKeyPrefix = "/registry/pods/"
       for other in processes where other !== process {
         other.writesBeforeKill = 2 + world.random.below(5)
@@ -44,7 +44,7 @@ extension ControlCluster {
     }
   }
 
-  /// Everything behind the observer is history that no watch may need.
+  /// Compacts up to about the observer's revision, which no watch may depend on.
   private func compact() {
     let revision = observer.revision - Int64(world.random.below(5))
     guard revision > 1 else { return }
@@ -52,7 +52,7 @@ extension ControlCluster {
     counters.compactions += 1
   }
 
-  /// The faults end: what is down starts, what stands still goes on.
+  /// Ends the faults: starts stopped processes and resumes paused ones.
   func heal() {
     stopFaults()
     world.heal()

@@ -6,8 +6,8 @@ import ReconcilerKit
 import ReconcilerRuntimeCore
 import Reconcilers
 
-/// A whole control plane on the world's store: processes with real components and reconcilers,
-/// hollow nodes with the real agent, a user, and an observer who shows every revision to the
+/// A simulated control plane on the world's store: processes with real components and reconcilers,
+/// hollow nodes with the real agent, a user, and an observer that passes every revision to the
 /// checkers.
 final class ControlCluster {
   enum ScheduledEvent {
@@ -43,7 +43,7 @@ final class ControlCluster {
   ]
   private var identities = IdentityChecker()
   private(set) var isFaultFree = false
-  /// Where people want to read along.
+  /// Receives human-readable log lines, if set.
   private let log: ((String) -> Void)?
 
   init(
@@ -77,7 +77,8 @@ final class ControlCluster {
 
   var now: WallTime { world.queue.now.wall }
 
-  /// As `--only` takes them; `others` are those that no group names.
+  /// Returns the reconcilers of a group, named as for `--only`. `others` means those that no group
+  /// names.
   private func reconcilers(of group: [String]) -> [any Reconciler] {
     let controllerManager = scenario.reconcilers
     return group.flatMap { name -> [any Reconciler] in
@@ -149,7 +150,7 @@ final class ControlCluster {
     schedule(.nodeStart(number), after: isFaultFree ? .milliseconds(100) : delay)
   }
 
-  /// Stops a process, now and then for longer than its leases last.
+  /// Pauses a process, sometimes for longer than its lease duration.
   func pause(_ number: Int) {
     guard processes[number].isRunning, !processes[number].isPaused else { return }
     processes[number].pause()
@@ -160,8 +161,8 @@ final class ControlCluster {
 
   // MARK: - Checks
 
-  /// At every member: who compacts has shown what it compacts long before, however short history
-  /// is kept.
+  /// Watches every member, so that each revision is observed before a member compacts it, even with
+  /// a short retention.
   private func observe() {
     for host in world.hosts {
       let client = SimulatedClient(
@@ -188,7 +189,8 @@ final class ControlCluster {
     client.perform(.watch(StoreWatchID(1), watch))
   }
 
-  /// A member that was away has compacted what another one showed meanwhile.
+  /// Restarts the watch of a member that was unavailable and has compacted revisions observed
+  /// through another member.
   private func handleCompaction(from oldest: Int64, at host: Int) {
     guard oldest <= observer.revision + 1 else {
       world.violations.append(
@@ -220,19 +222,19 @@ final class ControlCluster {
     }
   }
 
-  /// `pods`: uids and names of what runs on the node now.
+  /// `pods` maps the UID of each pod now running on the node to its name.
   func recordRunningPods(_ pods: [String: String], on node: String) {
     if let problem = identities.record(pods, on: node) {
       world.violations.append("\(IdentityChecker.name): \(problem)")
     }
   }
 
-  /// What the end lacks or has too much of.
+  /// The differences between the current state and the expected end state.
   var differences: [String] {
     scenario.differences(in: self) + EndState.orphanedResources(on: nodes, in: view)
       + milestones.map { "it never happened that \($0.name)" }
   }
 
-  /// No fault begins from here on.
+  /// Prevents new faults from starting.
   func stopFaults() { isFaultFree = true }
 }

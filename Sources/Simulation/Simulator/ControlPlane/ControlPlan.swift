@@ -2,7 +2,7 @@ import Base
 import JSON
 import ReconcilerKit
 
-/// How rough one control plane history is: who runs, what befalls them, how long.
+/// The parameters of one control plane simulation: its processes, faults and duration.
 struct ControlPlan {
   enum Fault: CaseIterable {
     case killProcess, killBehindWrites, pauseProcess, pauseBehindWrites, stopProcess
@@ -11,24 +11,25 @@ struct ControlPlan {
     case nodeReboots, agentKilled, agentPaused, nodeSlow, supervisorKilled
   }
 
-  /// One group is one process; two copies of each run.
+  /// The reconcilers of each process. Two replicas of each process run.
   var groups: [[String]]
   var nodes: [String]
   let leaseSeconds: Int64
   let actionCount: Int
-  /// The longest wait between two of the user's turns, in milliseconds.
+  /// The longest wait between two user iterations, in milliseconds.
   let userPause: Int
   var faults: [Fault]
   let pauseBetweenFaults: Int
   var faultTime: Duration
-  /// How long everything may take to come to rest behind the last fault.
+  /// The time allowed to converge after the last fault.
   var convergenceTimeout: Duration
-  /// Every life of a component's process ends right before its n-th write but candidates' keys; 0:
-  /// it does not.
+  /// If not 0, each incarnation of a component's process is killed just before its n-th write, not
+  /// counting candidate keys.
   let killBeforeWrite: Int
-  /// Containers end by themselves now and then, and are started again: then it never comes to rest.
+  /// Whether containers occasionally exit and restart, in which case the cluster never becomes
+  /// idle.
   var hasExits: Bool
-  /// Two quotas count the pods of one namespace; they never limit them.
+  /// Whether two quotas count the pods of one namespace. Their limits are never reached.
   let hasQuotas: Bool
   var plantedBug: PlantedBug?
 
@@ -45,7 +46,7 @@ struct ControlPlan {
     actionCount = 4 + random.below(6)
     userPause = [200, 800, 2_500][random.below(3)]
     let faultKindCount = 1 + random.below(4)
-    // What meets a leader in the middle of a plan finds most.
+    // Faults that interrupt a leader in the middle of a plan find the most bugs.
     let kinds = Fault.allCases + [.pauseBehindWrites, .pauseBehindWrites, .killBehindWrites]
     let chosen = (0..<faultKindCount).map { _ in kinds[random.below(kinds.count)] }
     faults = isFaultFree ? [] : chosen

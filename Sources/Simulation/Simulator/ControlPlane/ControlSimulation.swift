@@ -2,21 +2,21 @@ import Base
 import ReconcilerKit
 import Registry
 
-/// Real components, reconcilers and agents on real store members under seeded faults: one seed, one
-/// run, always the same.
+/// Runs real components, reconcilers and agents on real store members under seeded faults. A seed
+/// always produces the same run.
 public enum ControlSimulation {
-  /// How much happened, to see that faults were met and things got done.
+  /// Counters that show that faults occurred and work was done.
   public struct Counters: Equatable, Sendable {
     public var starts = 0
     public var kills = 0
     public var pauses = 0
     public var faults = 0
-    /// What the user compacted, and what a leader of the store did by itself.
+    /// The compactions requested explicitly, and those that a store leader started automatically.
     public var compactions = 0
     public var autoCompactions = 0
     /// Txns that components sent.
     public var writes = 0
-    /// Ranges that components and nodes asked for.
+    /// Range requests that components and nodes sent.
     public var reads = 0
     public var userWrites = 0
     public var revisions = 0
@@ -29,21 +29,21 @@ public enum ControlSimulation {
 
   public struct Report: Equatable, Sendable {
     public let seed: UInt64
-    /// A hash of everything that happened: equal in every run of the seed by the same program.
+    /// A hash of all events. It is the same for every run of a seed with the same binary.
     public let trace: UInt64
-    /// What a checker refuses, in words; empty where the run was right.
+    /// The violations that the checkers found; empty if the run passed.
     public let violations: [String]
     public let counters: Counters
   }
 
   public struct Options {
-    /// The same user on the same cluster, and nothing befalls it.
+    /// Runs the same user on the same cluster without faults.
     public var isFaultFree = false
-    /// Hears what happens, in words.
+    /// Receives human-readable log lines.
     public var log: ((String) -> Void)?
     private(set) var plantedBug: PlantedBug?
 
-    /// One of `plantedBugs`.
+    /// Enables a deliberate bug. `name` is one of `plantedBugs`.
     public mutating func plantBug(_ name: String) {
       plantedBug = PlantedBug(rawValue: name)
     }
@@ -51,7 +51,7 @@ public enum ControlSimulation {
     public init() {}
   }
 
-  /// The names of the mistakes that checkers must find.
+  /// The names of the deliberate bugs that the checkers must detect.
   public static let plantedBugs = PlantedBug.allCases.map(\.rawValue)
     .filter { !WorkloadSimulation.plantedBugs.contains($0) }
 
@@ -60,7 +60,8 @@ public enum ControlSimulation {
     run(seed: seed, options: options) { ScriptedScenario(random: &$0, plan: $1) }
   }
 
-  /// Runs the story that `makeScenario` draws from the seed; it may change the plan to suit the story.
+  /// Runs the scenario that `makeScenario` generates from the seed. The closure may adjust the plan
+  /// to suit the scenario.
   static func run(
     seed: UInt64, options: Options,
     makeScenario: (inout PRNG, inout ControlPlan) -> any ClusterScenario
@@ -92,7 +93,7 @@ extension ControlCluster {
     start()
     let faultsEnd = Instant(nanoseconds: 0) + plan.faultTime
     world.runUntil(faultsEnd + .milliseconds(1)) { false }
-    // Nothing is asked of it any more: it comes to rest, and stays there.
+    // Without further input, the cluster must converge and stay converged.
     let deadline = faultsEnd + plan.convergenceTimeout
     while world.violations.isEmpty {
       world.runUntil(world.queue.now + .milliseconds(500)) { false }
@@ -105,19 +106,19 @@ extension ControlCluster {
     if world.violations.isEmpty { world.checkRetention() }
   }
 
-  /// What is as it should be is left alone: no write in a while.
+  /// Checks that a converged cluster performs no reads or writes for a while.
   private func checkSteadyState() {
     guard !plan.hasExits, world.violations.isEmpty else { return }
-    // The leases of those that were killed last must have lapsed, and others have taken over; what
-    // streams held back must have come.
+    // Wait until the leases of the last killed processes have expired, other replicas have taken
+    // over, and delayed watch events have arrived.
     let leasesExpiredAt =
       Instant(nanoseconds: 0) + plan.faultTime + .seconds(plan.leaseSeconds + 8)
       + .milliseconds(SimulatedClient.holdMillisecondsMax)
-    // The scheduler rewrites the reason of a waiting pod up to 10 s after the change that it tells.
+    // The scheduler updates a pending pod's reason up to 10 s after the change that caused it.
     let statusUpdateDelay = Duration.seconds(view.pods(onNode: "").isEmpty ? 3 : 13)
     world.runUntil(max(world.queue.now + statusUpdateDelay, leasesExpiredAt)) { false }
-    // A container whose supervisor was killed is started again after a back-off that doubles, up to
-    // some minutes: that is a change, though a late one.
+    // A container whose supervisor was killed restarts after an exponential backoff of up to
+    // several minutes, which is a legitimate late change.
     var windowsLeft = plan.faults.contains(.supervisorKilled) ? 40 : 1
     var problems = ["rest: never"]
     while !problems.isEmpty, windowsLeft > 0, world.violations.isEmpty {
@@ -127,7 +128,7 @@ extension ControlCluster {
     world.violations += problems
   }
 
-  /// What is not at rest within the next seconds.
+  /// Runs for a few seconds and returns any differences, writes or reads.
   private func steadyStateViolations() -> [String] {
     let (before, reads) = (observer.revision, counters.reads)
     world.runUntil(world.queue.now + .seconds(8)) { false }

@@ -3,13 +3,13 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// What stands at the end, in words that hold no random names, so that two can be compared.
+/// Describes the end state as lines of text without random names, so that two states can be
+/// compared.
 ///
-/// The expected one is derived from the user's script alone. It is compared with the store's in the
-/// undisturbed run and in every disturbed one: both then end in the same state, and a mistake that
-/// both make is found, which comparing them with each other would hide. Numbers that a history may
-/// leave differently (empty ReplicaSets of versions that came and went, restarts, revisions) are no
-/// part of it.
+/// The expected state is derived only from the user's script, and is compared with the store in
+/// runs with and without faults. Comparing those runs with each other would hide a bug that affects
+/// both. Values that depend on the history (empty ReplicaSets of old versions, restarts, revisions)
+/// are excluded.
 enum EndState {
   static func expected(_ script: UserScript, nodes: [String]) -> [String] {
     let systemNamespaces =
@@ -39,7 +39,7 @@ enum EndState {
     return lines.sorted()
   }
 
-  /// `running`: the uids of the pods whose containers run.
+  /// `running` has the UIDs of the pods with running containers.
   static func found(in view: ClusterView, running: [String]) -> [String] {
     var lines: [String] = []
     for namespace in view.objects(.namespace) {
@@ -103,7 +103,7 @@ enum EndState {
       + (pod.pod?.isReady == true ? " ready" : "") + deletionSuffix(pod)
   }
 
-  /// Lists what nodes keep or run although no pod asks for it. No story may end with any.
+  /// Lists the node records and containers that belong to no pod. No scenario may end with any.
   static func orphanedResources(on nodes: [SimulatedNode], in view: ClusterView) -> [String] {
     var lines: [String] = []
     for entry in view.objects(in: .nodes) {
@@ -131,7 +131,7 @@ enum EndState {
     return lines
   }
 
-  /// `of default/web` for a Deployment's pod, else its own name.
+  /// Returns `of default/web` for a Deployment's pod, or the name of a standalone pod.
   private static func ownerDescription(_ pod: StoredObject, _ view: ClusterView) -> String {
     guard let controller = pod.meta.controller else { return name(pod) }
     guard let set = view.object(uid: controller.uid) else { return "without owner" }
@@ -155,7 +155,7 @@ enum EndState {
     object.meta.isBeingDeleted ? " on its way out" : ""
   }
 
-  /// What one has and the other lacks, in words; empty where they agree.
+  /// Describes the missing and surplus lines. Empty if the states are equal.
   static func differences(expected: [String], found: [String]) -> [String] {
     var surplus = found
     var missing: [String] = []

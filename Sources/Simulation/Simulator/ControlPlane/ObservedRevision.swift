@@ -4,24 +4,24 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// One revision of the store, as API objects: what the checkers are shown, in order.
+/// One store revision, as changes to API objects. The checkers receive these in order.
 struct ObservedRevision {
   struct Change {
     let key: StoreKey
-    /// Nil where the key did not exist.
+    /// The previous object, or nil if the key did not exist.
     let old: StoredObject?
-    /// Nil where the key is gone.
+    /// The new object, or nil if the key was deleted.
     let new: StoredObject?
-    /// The value's length; 0 where the key is gone.
+    /// The value's length, or 0 if the key was deleted.
     let bytes: Int
   }
 
   let revision: Int64
   let at: Instant
   let changes: [Change]
-  /// After the changes.
+  /// The cluster state after the changes.
   let view: ClusterView
-  /// The Txns that may have made it; none for a lease's end.
+  /// The Txns that may have created this revision; empty for a lease expiry.
   let authors: [TxnTracker.Entry]
 
   /// Whether only the user can have written it.
@@ -29,7 +29,7 @@ struct ObservedRevision {
 }
 
 extension ObservedRevision {
-  /// For people who read along.
+  /// A human-readable summary for logs.
   var logLine: String {
     let descriptions = changes.map { change in
       let key = change.key.bytes.text
@@ -51,23 +51,23 @@ extension ObservedRevision.Change {
     if case .object(let key) = key { key.kind } else { nil }
   }
 
-  /// The object was made, in place of nothing or of one that had its name.
+  /// The new object, if this change created it, possibly replacing one with the same name.
   var created: StoredObject? {
     guard let new, old?.createRevision != new.createRevision else { return nil }
     return new
   }
 
-  /// The object began its way out, or is gone at once.
+  /// Whether this change started the object's deletion, or deleted it immediately.
   var isDeletion: Bool {
     guard let old, !old.meta.isBeingDeleted else { return false }
     return new.map { $0.meta.isBeingDeleted || $0.createRevision != old.createRevision } ?? true
   }
 }
 
-/// Says what is wrong with a history of the store, shown revision by revision.
+/// Checks an invariant of the store's history, one revision at a time.
 protocol HistoryChecker {
-  /// Names it in reports: `surge`.
+  /// The name used in reports, such as `surge`.
   static var name: String { get }
-  /// What this revision breaks, in words; nil where it is right.
+  /// Returns a description of the violation in this revision, or nil if there is none.
   mutating func check(_ moment: ObservedRevision) -> String?
 }

@@ -4,19 +4,19 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Reads the store's whole history from its first revision on, over lost connections too, and shows
-/// it to the checkers.
+/// Reads the store's entire history from its first revision, across reconnections, and passes it to
+/// the checkers.
 struct Observer {
   private(set) var view = ClusterView()
   private(set) var revision: Int64 = 1
-  /// How many revisions had changes.
+  /// The number of revisions that had changes.
   private(set) var revisionCount = 0
 
   static let watch = WatchCreateRequest(
     key: Bytes([0]), rangeEnd: KeyRanges.unbounded, startRevision: 1)
 
-  /// The revisions of a delivery, in order, each with the view behind it. `times`: when each
-  /// was first applied.
+  /// Applies the events and calls `onRevision` for each revision, in order, with the resulting
+  /// view. `times` has the time at which each revision was first applied.
   mutating func process(
     _ events: [Event], times: [Instant], txnTracker: inout TxnTracker,
     onRevision: (ObservedRevision) -> Void
@@ -47,7 +47,7 @@ struct Observer {
     guard event.type == .put else {
       return ObservedRevision.Change(key: key, old: view.remove(key), new: nil, bytes: 0)
     }
-    // Candidates and heartbeats say nothing by their values.
+    // The values of candidate and heartbeat keys carry no information.
     var json: JSONObject? = JSONObject()
     switch key {
     case .object, .desiredPod, .actualPod, .actualNode:

@@ -4,12 +4,13 @@ import Objects
 import ReconcilerKit
 import Reconcilers
 
-/// The story of the scenario `control-plane`: a seeded script of Deployments, ReplicaSets,
-/// namespaces and finalizers.
+/// The `control-plane` scenario: a seeded script of Deployments, ReplicaSets, namespaces and
+/// finalizers.
 struct ScriptedScenario: ClusterScenario {
   let reconcilers: [any Reconciler]
   let checkers: [any HistoryChecker]
-  /// A script may take back what it asked for at once; tests count what many seeds meet together.
+  /// None, because a script may immediately undo an action. Tests check coverage across many seeds
+  /// instead.
   let milestones: [Milestone] = []
   private let script: UserScript
 
@@ -25,7 +26,7 @@ struct ScriptedScenario: ClusterScenario {
 
   var actions: [UserAction] {
     var actions = script.actions.map(Self.action)
-    // A hold whose answer was lost may come behind the last release.
+    // Adding a finalizer may take effect after the last release if its response was lost.
     actions[actions.count - 1].recurringAction = Self.release
     return actions
   }
@@ -61,7 +62,7 @@ struct ScriptedScenario: ClusterScenario {
       }
     case .createNamespace(let name): return .create(ObjectKey(.namespace, name: name))
     case .createQuota(let name):
-      // More than there ever is: what is limited is a matter of other tests.
+      // The limit is never reached. Other tests cover enforcement.
       let key = ObjectKey(.resourceQuota, namespace: "default", name: name)
       return .create(key, ["spec": ["hard": ["pods": "1000"]]])
     case .deleteNamespace(let name): return .delete(ObjectKey(.namespace, name: name))

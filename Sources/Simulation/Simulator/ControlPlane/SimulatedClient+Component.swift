@@ -3,9 +3,10 @@ import EtcdAPI
 import StoreClientCore
 
 extension SimulatedClient {
-  /// For a component, which speaks with the store by effects and events.
+  /// Creates a client for a component, which talks to the store through effects and events.
   ///
-  /// `host`: asks only this member, and no stream falls behind; nil: whichever serves.
+  /// With `host`, it uses only that member and no stream lags. With nil, it uses any available
+  /// member.
   convenience init(
     world: SimulationWorld, host: Int? = nil, random: PRNG, deliver: @escaping (StoreEvent) -> Void
   ) {

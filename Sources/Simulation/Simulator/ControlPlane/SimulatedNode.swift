@@ -4,13 +4,13 @@ import JSON
 import NodeAgentCore
 import Objects
 
-/// A machine with an agent and hollow containers: the real `HollowNode`, its power, its agent's
-/// process and its connection.
+/// A simulated machine with an agent and hollow containers: the real `HollowNode`, its power state,
+/// its agent process and its store connection.
 final class SimulatedNode {
   let number: Int
   let name: String
   private var node: HollowNode
-  /// Counts the agent's processes.
+  /// Incremented whenever the agent's process starts or ends.
   private(set) var incarnation = 0
   private(set) var isPaused = false
   private var isPowered = true
@@ -42,7 +42,7 @@ final class SimulatedNode {
 
   var isAgentRunning: Bool { node.isAgentRunning }
 
-  /// Nil while the agent cannot answer.
+  /// Returns the node's usage, or nil while the agent cannot respond.
   func usage(in cluster: ControlCluster) -> NodeUsage? {
     isAgentRunning && !isPaused ? node.usage(at: moment(cluster).wall) : nil
   }
@@ -50,7 +50,7 @@ final class SimulatedNode {
   /// The sizes of the local volumes in bytes, by their names.
   var volumes: [String: Int64] { node.host.volumes }
 
-  /// Uids of the pods whose containers run.
+  /// The UIDs of the pods with running containers.
   var runningPods: [String] {
     var uids: [String] = []
     for container in node.runtime.running where !uids.contains(container.uid) {
@@ -59,7 +59,7 @@ final class SimulatedNode {
     return uids
   }
 
-  // MARK: - Lives
+  // MARK: - Lifecycle
 
   func start(in cluster: ControlCluster) {
     guard !node.isAgentRunning else { return }
@@ -79,11 +79,12 @@ final class SimulatedNode {
     deliver(.start, in: cluster)
   }
 
-  /// The agent is killed; the containers run on.
+  /// Kills the agent. The containers keep running.
   func killAgent(in cluster: ControlCluster) {
     guard node.isAgentRunning else { return }
     node.killAgent()
-    // A tick that came while all stood still is the containers' too: without it none comes again.
+    // A tick queued during a pause also drives the containers. If it were dropped, no further tick
+    // would be scheduled.
     let wasDue = inbox.contains {
       if case .tick = $0 { true } else { false }
     }
@@ -93,7 +94,7 @@ final class SimulatedNode {
       of: number, after: .milliseconds(100 + cluster.world.random.below(8_000)))
   }
 
-  /// The machine loses its power and comes back.
+  /// Simulates a power loss and restart.
   func reboot(in cluster: ControlCluster) {
     guard node.isAgentRunning else { return }
     node.reboot()
@@ -113,7 +114,7 @@ final class SimulatedNode {
     isPaused = false
   }
 
-  /// The whole machine stands still for a while.
+  /// Pauses the whole machine.
   func pause() {
     guard node.isAgentRunning else { return }
     isPaused = true
@@ -128,7 +129,7 @@ final class SimulatedNode {
     inbox = []
     for event in events where self.incarnation == incarnation { deliver(event, in: cluster) }
     guard self.incarnation == incarnation else { return }
-    // Later than what the client had handed on before.
+    // Resume the client last, so that its earlier events are delivered first.
     client?.resume()
   }
 
@@ -141,12 +142,12 @@ final class SimulatedNode {
     perform(effects, in: cluster)
   }
 
-  /// All that the agent sends and hears comes late, but in time for its heartbeat.
+  /// Delays all of the agent's traffic, but not long enough to miss its heartbeat.
   func slowDown(for duration: Duration) { client?.stall(for: duration) }
 
   func breakConnection() { client?.breakConnections() }
 
-  /// Ticks serve the containers, too: they come while the agent is down.
+  /// Ticks also drive the containers, so they continue while the agent is down.
   func tick(in cluster: ControlCluster) {
     guard isPowered else { return }
     deliver(.tick, in: cluster)

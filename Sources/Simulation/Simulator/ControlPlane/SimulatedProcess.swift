@@ -4,28 +4,30 @@ import Objects
 import ReconcilerKit
 import ReconcilerRuntimeCore
 
-/// A process that runs one `ControlComponent`: started, killed behind any effect, stopped and
-/// resumed, ended in order.
+/// A simulated process that runs one `ControlComponent`. It can be started, killed after any
+/// effect, paused, resumed and stopped gracefully.
 final class SimulatedProcess {
   let number: Int
   let identity: String
   private let reconcilers: [any Reconciler]
   private(set) var component: ControlComponent?
-  /// Counts processes: what was planned for an earlier one does not happen.
+  /// Incremented on each start and exit, so that events scheduled for an earlier process are
+  /// ignored.
   private(set) var incarnation = 0
-  /// Stopped by SIGSTOP: nothing is carried out, what comes in waits, clocks and leases go on.
+  /// Whether the process is paused as by SIGSTOP: effects and input are queued, while clocks and
+  /// leases keep running.
   private(set) var isPaused = false
   private var inbox: [ControlComponent.Event] = []
   private var pendingEffects: [ControlComponent.Effect] = []
   private(set) var client: SimulatedClient?
-  /// Each life's leases, in the order of their grants.
+  /// The leases of this incarnation, in the order granted.
   private var leases: [Int64] = []
   private var pendingTxns: [StoreCallID: Int] = [:]
-  /// Killed, or stopped, behind this many further Txns, right before the next one goes out.
-  /// Candidates' keys do not count.
+  /// The number of Txns after which the process is killed or paused, just before the next one is
+  /// sent. Writes to candidate keys do not count.
   var writesBeforeKill: Int?
   var writesBeforePause: Int?
-  /// Civil time is wrong on each machine in its own way.
+  /// Each machine's wall clock has its own offset.
   private let wallOffset: Int64
   private let clockOffset: Duration
 
@@ -46,7 +48,7 @@ final class SimulatedProcess {
       wall: WallTime(milliseconds: wallOffset + now.wall.milliseconds))
   }
 
-  // MARK: - Lives
+  // MARK: - Lifecycle
 
   func start(in cluster: ControlCluster) {
     guard component == nil else { return }
@@ -71,7 +73,7 @@ final class SimulatedProcess {
     deliver(.start, in: cluster)
   }
 
-  /// The process ends without a word.
+  /// Kills the process without a graceful shutdown.
   func kill(in cluster: ControlCluster) {
     guard component != nil else { return }
     end()
@@ -103,8 +105,8 @@ final class SimulatedProcess {
     guard isPaused else { return }
     isPaused = false
     let incarnation = incarnation
-    // What was decided before the stop goes out now, then what came in is read: first what the
-    // client had handed on before it stood still, too.
+    // First perform the effects from before the pause, then deliver the queued input, starting with
+    // the events that the client had already passed on.
     let effects = pendingEffects
     pendingEffects = []
     perform(effects[...], in: cluster)
@@ -116,7 +118,7 @@ final class SimulatedProcess {
     if self.incarnation == incarnation { deliver(.tick, in: cluster) }
   }
 
-  /// As SIGTERM: candidates are withdrawn, then the process ends.
+  /// Stops the process as SIGTERM does: it withdraws its candidates and exits.
   func stopGracefully(in cluster: ControlCluster) {
     deliver(.stop, in: cluster)
   }
@@ -164,7 +166,7 @@ final class SimulatedProcess {
     }
   }
 
-  /// False where the process was killed or stopped instead.
+  /// Returns false if the process was killed or paused instead.
   private func isAllowedToWrite(in cluster: ControlCluster) -> Bool {
     guard !isPaused else { return false }
     if let remaining = writesBeforeKill {
@@ -195,7 +197,7 @@ final class SimulatedProcess {
       }
       if case .call(_, .range) = effect { cluster.counters.reads += 1 }
       client?.perform(effect)
-    // Nobody looks for what a process left: its leases lapse.
+    // Saved leases are not reused in the simulation; they expire.
     case .saveLease: break
     case .delegate: preconditionFailure("a simulated component follows no webhooks")
     case .runExternalCall: preconditionFailure("no simulated reconciler has a program to run")
@@ -225,7 +227,7 @@ final class SimulatedProcess {
 }
 
 extension TxnRequest {
-  /// It only makes or removes a candidate.
+  /// Whether the Txn only creates or deletes candidate keys.
   fileprivate var isElection: Bool {
     success.allSatisfy { operation in
       switch operation.request {

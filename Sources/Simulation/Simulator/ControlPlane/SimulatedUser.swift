@@ -4,8 +4,8 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// A person with a script, who writes through the same registry as everybody, sees the cluster
-/// through a watch, and tries again what was refused.
+/// A user who follows a script, writes through the normal registry, observes the cluster through a
+/// watch, and retries rejected writes.
 final class SimulatedUser {
   static let finalizer = "example.com/hold"
 
@@ -16,14 +16,14 @@ final class SimulatedUser {
   private var client: SimulatedClient?
   private var nextCall: UInt64 = 1
   private var pending: (id: StoreCallID, entry: Int, isAction: Bool)?
-  /// Nothing is decided before the view has this revision.
+  /// The user waits until the view has reached this revision.
   private var requiredRevision: Int64 = 0
-  /// After an unknown outcome the late write may still come: whoever deletes what it made anew
-  /// would meet it again.
+  /// The user waits after an unknown outcome, because the write may still be applied and could
+  /// recreate an object that was deleted since.
   private var pausedUntil = Instant(nanoseconds: 0)
   private var attempts = 0
   private var actionStartedAt = Instant(nanoseconds: 0)
-  /// The registry's last word against the present action.
+  /// The registry's last rejection of the current action.
   private var rejection: Rejection?
 
   init(actions: [UserAction], random: PRNG) {
@@ -31,10 +31,10 @@ final class SimulatedUser {
     remaining = actions[...]
   }
 
-  /// Everything was asked for and taken.
+  /// Whether all actions are complete.
   var isDone: Bool { remaining.isEmpty && pending == nil }
 
-  /// For reports: what is not done yet.
+  /// A description of the pending action, for reports.
   var waitingFor: String {
     (remaining.first?.name ?? "an answer") + (rejection.map { ", refused: \($0)" } ?? "")
   }
@@ -51,7 +51,7 @@ final class SimulatedUser {
     cluster.schedule(.user, after: .milliseconds(100 + random.below(cluster.plan.userPause)))
   }
 
-  /// One turn: the habits first, then the next action.
+  /// Runs one iteration: the recurring actions first, then the next action.
   func act(in cluster: ControlCluster) {
     scheduleNextAction(in: cluster)
     let observer = cluster.observer
@@ -70,7 +70,8 @@ final class SimulatedUser {
     case .done:
       finish(in: cluster)
     case .wait:
-      // What nobody can do now, such as deleting a pod that never comes, is left.
+      // Skip an optional action that cannot be performed, such as deleting a pod that never
+      // appears.
       if attempts > 12, action.isOptional { finish(in: cluster) }
     case .write(let step):
       send(step, isAction: true, in: cluster)
@@ -139,7 +140,7 @@ final class SimulatedUser {
 }
 
 extension TxnRequest {
-  /// Without a fence: the user leads nothing.
+  /// Builds a Txn without a leadership fence, since the user takes no part in elections.
   init(_ transaction: ObjectTransaction) {
     self.init()
     compare = transaction.compares.map { expectation in
@@ -164,7 +165,7 @@ extension TxnRequest {
 extension Instant {
   var milliseconds: Int64 { nanoseconds / 1_000_000 }
 
-  /// The true civil time. A run begins on 2026-01-01 at 00:00 UTC, and the clock of each process
-  /// and node is up to half a second ahead.
+  /// The true wall-clock time. A run starts on 2026-01-01 at 00:00 UTC, and the clock of each
+  /// process and node is up to half a second ahead.
   var wall: WallTime { WallTime(milliseconds: 1_767_225_600_000 + milliseconds) }
 }

@@ -1,19 +1,19 @@
 import Base
 import EtcdAPI
 
-/// Every Txn as its writer sent it, so that each revision of the store can be traced to whoever
-/// wrote it. Nobody is asked: the calls are noted on their way out.
+/// Records every Txn as it is sent, so that each store revision can be traced to its writer without
+/// asking any component.
 struct TxnTracker {
   struct Entry {
     let writer: Writer
-    /// The leases that the writer had been granted so far: its candidates' keys end with them.
+    /// The leases granted to the writer so far. Its candidate keys are attached to them.
     let leases: [Int64]
     let txn: TxnRequest
     var outcome: Outcome = .unknown
   }
 
   enum Writer: Equatable {
-    /// Counts processes and their lives.
+    /// Identified by the process number and its incarnation.
     case process(Int, incarnation: Int)
     case node(Int, incarnation: Int)
     case user
@@ -22,12 +22,12 @@ struct TxnTracker {
   enum Outcome: Hashable {
     case unknown
     case committed(revision: Int64)
-    /// The compares did not hold, or the store refused it.
+    /// The compares failed, or the store rejected the Txn.
     case notApplied
   }
 
   private(set) var entries: [Entry] = []
-  /// Looked up only.
+  /// Never iterated.
   private var bySignature: [UInt64: [Int]] = [:]
 
   mutating func add(_ txn: TxnRequest, by writer: Writer, leases: [Int64]) -> Int {
@@ -46,11 +46,11 @@ struct TxnTracker {
     }
   }
 
-  /// The Txns that may have made a revision, by what they wrote: one, unless two writers wanted the
-  /// very same and the store's answer to one of them was lost. None: a lease's end.
+  /// Returns the Txns whose writes match a revision. There is one, unless two writers sent
+  /// identical writes and a response was lost. There are none for a lease expiry.
   ///
-  /// `before` has the mod revision that each of the events' keys had; 0 for none. Who compares
-  /// another one has not written this.
+  /// `before` has the previous mod revision of each event's key, or 0. A Txn that compares against
+  /// a different revision is excluded.
   mutating func authors(
     of revision: Int64, _ events: [Event], before: [Bytes: Int64]
   ) -> [Entry] {
@@ -63,7 +63,7 @@ struct TxnTracker {
       certain.isEmpty
       ? candidates.filter { entries[$0].outcome == .unknown && entries[$0].mayHold(before) }
       : certain
-    // The only one that can have made this revision makes no other.
+    // A Txn that must have created this revision cannot have created another.
     if possible.count == 1 { entries[possible[0]].outcome = .committed(revision: revision) }
     return possible.map { entries[$0] }
   }
@@ -91,7 +91,7 @@ struct TxnTracker {
 }
 
 extension TxnTracker.Entry {
-  /// Whether what the Txn compares of these keys can have held.
+  /// Whether the Txn's compares on these keys can have succeeded.
   fileprivate func mayHold(_ revisions: [Bytes: Int64]) -> Bool {
     txn.compare.allSatisfy { compare in
       guard compare.rangeEnd.isEmpty, case .modRevision(let expected)? = compare.targetUnion,

@@ -3,28 +3,30 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// One thing that the simulated user does. It is decided anew at each turn until it is done, also
-/// after a write whose answer was lost, so it must say "three replicas" and never "one more".
+/// An action of the simulated user. It is evaluated again in each iteration until it is done, even
+/// after a write whose response was lost, so it must be idempotent: "three replicas", never "one
+/// more".
 struct UserAction {
-  /// Names it in reports.
+  /// The name used in reports.
   let name: String
   let decide: (inout Context) -> Decision
-  /// The end is the same without it: it is given up after some turns, or after a lost answer.
+  /// Whether the end state is the same without this action. It is abandoned after several attempts
+  /// or a lost response.
   var isOptional = false
-  /// A write does not finish it; only `done` does.
+  /// Whether the action continues after a write, until it returns `done`.
   var isRepeated = false
-  /// Once the action is done, the user does this at every turn, before anything else.
+  /// Runs first in every iteration after this action is done.
   var recurringAction: RecurringAction?
 
   typealias RecurringAction = (inout Context) -> Step?
 
-  /// All that the user knows when it decides.
+  /// The information available to the user for a decision.
   struct Context {
     let cluster: ControlCluster
     var random: PRNG
-    /// Counts the turns of the present action, from 1.
+    /// The number of the current attempt, starting at 1.
     let attempt: Int
-    /// The time since the action before was done.
+    /// The time since the previous action was done.
     let waited: Duration
 
     var view: ClusterView { cluster.view }
@@ -44,8 +46,8 @@ struct UserAction {
 }
 
 extension UserAction {
-  /// Creates an object from `members`, such as its `spec`, once an earlier one of its name is gone.
-  /// The key gives the kind, the namespace and the name.
+  /// Creates an object from `members`, such as its `spec`, after any earlier object with its name
+  /// is deleted. The key provides the kind, namespace and name.
   static func create(_ key: ObjectKey, _ members: JSONValue = [:]) -> UserAction {
     var object = members.object ?? JSONObject()
     object["apiVersion"] = .string(key.kind.apiVersion)
@@ -62,7 +64,7 @@ extension UserAction {
     }
   }
 
-  /// Changes one member of an object, once the object is there.
+  /// Changes one top-level field of an object, once the object exists.
   static func edit(
     _ key: ObjectKey, _ member: String = "spec", change: @escaping (inout JSONObject) -> Void
   ) -> UserAction {
@@ -81,7 +83,7 @@ extension UserAction {
     }
   }
 
-  /// Deletes one of the pods that match, should there be any soon.
+  /// Deletes a random matching pod, if one appears soon.
   static func deleteAnyPod(
     graceSeconds: Int64? = nil, where matches: @escaping (StoredObject) -> Bool = { _ in true }
   ) -> UserAction {
@@ -91,7 +93,7 @@ extension UserAction {
     }
   }
 
-  /// Waits for a state that lasts: the user looks only every second or so.
+  /// Waits for a condition. It must be lasting, because the user checks only about once per second.
   static func wait(until name: String, _ holds: @escaping (ClusterView) -> Bool) -> UserAction {
     UserAction("wait until \(name)") { holds($0.view) ? .done : .wait }
   }
@@ -100,7 +102,7 @@ extension UserAction {
     UserAction("rest") { $0.waited >= duration ? .done : .wait }
   }
 
-  /// Takes up a habit for the rest of the run.
+  /// Starts a recurring action for the rest of the run.
   static func recurring(_ recurringAction: @escaping RecurringAction) -> UserAction {
     var action = UserAction("take up a habit") { _ in .done }
     action.recurringAction = recurringAction
@@ -109,7 +111,7 @@ extension UserAction {
 }
 
 extension UserAction.Context {
-  /// Draws one of the pods that match and are not being deleted.
+  /// Returns a random matching pod that is not being deleted.
   mutating func anyPod(where matches: (StoredObject) -> Bool) -> StoredObject? {
     let pods = view.objects(.pod).filter { !$0.meta.isBeingDeleted && matches($0) }
     return pods.isEmpty ? nil : pods[random.below(pods.count)]

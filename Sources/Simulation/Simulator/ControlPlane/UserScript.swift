@@ -2,16 +2,15 @@ import Base
 import Objects
 import ReconcilerKit
 
-/// What one seed's user wants, in order, and what must stand at the end whatever happened
-/// meanwhile.
+/// The user's actions for one seed, and the end state that they must produce regardless of faults.
 struct UserScript {
-  /// What the reconcilers under test carry out: nothing else is asked of them.
+  /// The features that the reconcilers under test support. The script uses no others.
   struct Scope: Hashable {
     var hasDeployments: Bool
     /// Objects with dependents may be deleted.
     var hasGarbageCollection: Bool
     var hasNamespaces: Bool
-    /// Pods of the default namespace are counted, by quotas of these names.
+    /// The names of the quotas that count pods in the default namespace.
     var quotas: [String]
 
     init(reconcilers: [String], hasQuotas: Bool) {
@@ -23,19 +22,19 @@ struct UserScript {
   }
 
   enum Action: Hashable {
-    /// A new Deployment or ReplicaSet; waits until an earlier one of its name is gone.
+    /// Creates a Deployment or ReplicaSet, after any earlier one with its name is deleted.
     case apply(UserWorkload)
-    /// Replicas, template and pause of one that is there.
+    /// Updates the replicas, template and paused state of an existing workload.
     case change(UserWorkload)
     case deletePod(of: UserWorkload, graceSeconds: Int64?)
     case delete(UserWorkload, DeleteOptions.Propagation)
-    /// Waits until the workload has taken over what an earlier one of its name left.
+    /// Waits until the workload has adopted the orphans of an earlier one with its name.
     case awaitAdoption(UserWorkload)
-    /// A finalizer on the workload, or on one of its pods.
+    /// Adds a finalizer to the workload or to one of its pods.
     case addFinalizer(UserWorkload, isPod: Bool)
-    /// Takes the user's finalizers off everything.
+    /// Removes the user's finalizers from all objects.
     case removeFinalizers
-    /// A pod with a name of its own, made again under it whenever it is gone, as a StatefulSet
+    /// Maintains a pod with a fixed name, recreating it whenever it is deleted, as a StatefulSet
     /// does.
     case maintainNamedPod(String)
     case deleteNamedPod(String)
@@ -47,19 +46,19 @@ struct UserScript {
 
   let scope: Scope
   private(set) var actions: [Action] = []
-  /// What stands at the end.
+  /// The expected end state.
   private(set) var workloads: [UserWorkload] = []
   private(set) var namedPods: [String] = []
   private(set) var namespaces: [String] = []
 
   init(random: inout PRNG, actionCount: Int, scope: Scope) {
     self.scope = scope
-    // Whoever is first makes it: the user or the namespace reconciler.
+    // Either the user or the namespace reconciler creates it first.
     actions.append(.createNamespace("default"))
     actions += scope.quotas.map(Action.createQuota)
     add("web", in: "default", &random)
     for _ in 0..<actionCount { addAction(&random) }
-    // A pause is no end: what was put off would stay so.
+    // Resume paused workloads, or their rollouts would never finish.
     for position in workloads.indices where workloads[position].isPaused {
       workloads[position].isPaused = false
       actions.append(.change(workloads[position]))
@@ -115,7 +114,7 @@ struct UserScript {
     actions.append(.change(workloads[position]))
   }
 
-  /// Deletes a workload; what is orphaned is adopted by the next one of its kind and name.
+  /// Deletes a workload. Its orphans are adopted by the next workload with the same kind and name.
   private mutating func replace(_ position: Int, _ random: inout PRNG) {
     let old = workloads.remove(at: position)
     let propagation: DeleteOptions.Propagation =
@@ -124,7 +123,7 @@ struct UserScript {
     if hasFinalizer { actions.append(.addFinalizer(old, isPod: false)) }
     actions.append(.delete(old, propagation))
     if hasFinalizer { actions += [.rest, .removeFinalizers] }
-    // What is held holds its owner: its name would never be free again.
+    // A finalizer on a dependent blocks foreground deletion, so the name would never become free.
     if propagation == .foreground { actions.append(.removeFinalizers) }
     if propagation == .orphan {
       workloads.append(old)

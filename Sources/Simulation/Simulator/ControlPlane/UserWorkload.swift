@@ -1,13 +1,14 @@
 import JSON
 import Objects
 
-/// A Deployment or a ReplicaSet as the simulated user wants it.
+/// The desired state of a Deployment or ReplicaSet of the simulated user.
 struct UserWorkload: Hashable {
   let kind: Kind
   let namespace: String
   let name: String
   var replicas = 1
-  /// The template's image: another one is a roll-out, an earlier one a roll-back.
+  /// The version of the template's image. A new value causes a rollout, and an earlier one a
+  /// rollback.
   var version = 1
   var isPaused = false
   var strategy = Strategy.rolling(surge: 1, unavailable: 0)
@@ -65,7 +66,7 @@ struct UserWorkload: Hashable {
     }
   }
 
-  /// Writes what is wanted into a stored spec, and leaves the rest as it is.
+  /// Writes the desired fields into a stored spec and leaves the others unchanged.
   func change(_ stored: inout JSONObject) {
     for member in spec.members where kind == .deployment || member.name == "replicas" {
       stored[member.name] = member.value

@@ -1,7 +1,7 @@
 import Base
 import ClusterCore
 
-/// The rules for a cluster after all faults have ended and the operator has finished.
+/// The invariants of a cluster after all faults have ended and the operator has finished.
 struct LifecycleChecker {
   let run: LifecycleRun
 

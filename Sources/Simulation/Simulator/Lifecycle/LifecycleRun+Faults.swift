@@ -21,7 +21,7 @@ extension LifecycleRun {
     }
   }
 
-  /// Ends all faults, lets the operator finish, and returns the first rule that is broken then.
+  /// Ends all faults, lets the operator finish, and returns the first violated invariant.
   mutating func finish() -> String? {
     log?("all faults end")
     for host in cluster.hosts.indices {
@@ -40,7 +40,7 @@ extension LifecycleRun {
     return cluster.violation ?? LifecycleChecker(run: self).violation
   }
 
-  /// Returns what the errors of the commands and `keelson status` tell the operator to do.
+  /// Returns the repairs that command errors and `keelson status` advise.
   private func repairs() -> [LifecycleTask] {
     let controls = expected(with: .controlPlane)
     func caBundle(_ host: Int) -> ModelCABundle? { cluster.hosts[host].files.caBundle }

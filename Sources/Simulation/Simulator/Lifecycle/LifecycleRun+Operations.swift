@@ -1,7 +1,7 @@
 import Base
 import ClusterCore
 
-/// What happens to a healthy cluster. Each operation gives the operator tasks.
+/// An operation on a healthy cluster. Each one gives the operator tasks.
 enum LifecycleOperation: CaseIterable {
   case join, leave, loseHost, replaceHost, loseMemberData, rotate, upgrade, wait, backUp
   case restoreOnNewHost, restoreInPlace, trialRestore

@@ -6,19 +6,19 @@ import ClusterCore
 struct LifecycleRun {
   var cluster = ModelCluster()
   var random: PRNG
-  /// What the operator has yet to do.
+  /// The operator's remaining tasks.
   var tasks: [LifecycleTask] = []
   /// The hosts that the operator expects to be in the cluster after the tasks.
   var expected: [Int] = []
   /// The last value whose write was acknowledged.
   var acknowledged = 0
-  /// The stores before this index were given up for a restore.
+  /// The stores before this index were abandoned for a restore.
   var firstCurrentStore = 0
   /// The host of the last trial restore, whose cluster the operator does not keep.
   var trialHost: Int?
   var log: ((String) -> Void)?
   private(set) var trace = TraceHash()
-  /// The effects that are waiting, last first.
+  /// The pending effects of each actor, in reverse order.
   private var queues: [Actor: [ModelEffect]] = [:]
   private(set) var lastError: (any Error)?
 
@@ -52,7 +52,7 @@ struct LifecycleRun {
     return actors + (command.map { [$0] } ?? [])
   }
 
-  /// A command waits for the lock that the start at boot has.
+  /// The operator's command, if it can run. It waits for the lock that a boot holds.
   var command: Actor? {
     guard let task = tasks.first, queues[.boot(task.host)] == nil else { return nil }
     if case .powerOn = task { return .command(task.host) }

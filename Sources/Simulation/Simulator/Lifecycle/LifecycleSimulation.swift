@@ -10,7 +10,7 @@ public enum LifecycleSimulation {
   public struct Report: Equatable, Sendable {
     /// A hash of the effects, which is equal in every run of the seed by the same program.
     public var trace: UInt64 = 0
-    /// The first broken rule, or none.
+    /// The first violated invariant, or empty.
     public var violations: [String] = []
     public var operations = 0
     public var effects = 0
@@ -68,7 +68,7 @@ public enum LifecycleSimulation {
     let faultRate = run.pick([0, 1, 3, 10] as [UInt64]) ?? 0
     var remaining = decisionCount
     while remaining > 0 {
-      // The host agents get fewer turns after the operator has finished.
+      // The host agents are scheduled less often after the operator has finished.
       remaining -= run.tasks.isEmpty ? 3 : 1
       if run.random.chance(Ratio(faultRate, in: 100)) {
         run.injectFault()

@@ -1,7 +1,7 @@
 import Base
 import ClusterCore
 
-/// One thing that the operator does, and repeats until it succeeds. A number is a host's index.
+/// A task that the operator repeats until it succeeds. The integer payloads are host indices.
 enum LifecycleTask {
   case initialize(Int)
   case join(Int, through: Int, roles: HostRoles, replacing: String?)

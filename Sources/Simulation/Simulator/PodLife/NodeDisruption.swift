@@ -2,7 +2,7 @@ import Base
 import JSON
 import NodeAgentCore
 
-/// A reason of the node's own to end a script's pod before its user does.
+/// A node condition that terminates the script's pod before the user deletes it.
 enum NodeDisruption: CaseIterable {
   case hardPressure
   case softPressure
@@ -17,7 +17,7 @@ enum NodeDisruption: CaseIterable {
     return settings
   }
 
-  /// The host tells this again and again, as a real one does.
+  /// The event that reports the condition. It is sent repeatedly, as on a real host.
   var event: HollowNode.Event {
     if self == .shutdown {
       return .shutdown(NodeShutdown(id: "1", boot: "", graceSeconds: 20, criticalGraceSeconds: 10))
@@ -27,6 +27,6 @@ enum NodeDisruption: CaseIterable {
       [.memory: available], podUsage: [PodScript.uid: PodResourceUsage(total: 50)])
   }
 
-  /// The reasons that the pod's status may give: it was ended, or it was never taken.
+  /// The allowed status reasons, for a pod that was terminated or never admitted.
   var reasons: [JSONValue] { self == .shutdown ? ["Terminated", "NodeShutdown"] : ["Evicted"] }
 }

@@ -1,13 +1,13 @@
 import Base
 import EtcdAPI
 
-/// The model key space behind the calls and watches of one agent. It has no faults, and its leases
-/// never end: histories of the control plane try those.
+/// A model key space that serves the calls and watches of one agent. It has no faults and its
+/// leases never expire; the control plane simulation covers those.
 struct NodeStore {
   private var model = ModelStore()
   private var history: [Event] = []
   private var watches: [(id: StoreWatchID, request: WatchCreateRequest)] = []
-  /// Answers and deliveries that the agent has yet to hear, in order.
+  /// The responses and watch events not yet delivered to the agent, in order.
   var pendingEvents: [StoreEvent] = []
 
   var watchCount: Int { watches.count }
@@ -20,7 +20,7 @@ struct NodeStore {
     }
   }
 
-  /// The agent's process has ended.
+  /// Drops the watches and pending events after the agent's process has exited.
   mutating func disconnect() { (watches, pendingEvents) = ([], []) }
 
   mutating func perform(_ effect: StoreEffect) {

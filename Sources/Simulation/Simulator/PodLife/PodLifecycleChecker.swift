@@ -2,12 +2,13 @@ import Base
 import JSON
 import NodeAgentCore
 
-/// The promises of a node to one pod. Each verb answers what is wrong in words, or nil.
+/// Checks a node's guarantees for one pod. Each method returns a description of the violation, or
+/// nil.
 struct PodLifecycleChecker {
   let script: PodScript
-  /// Containers end by themselves, or with their node's power.
+  /// Whether containers may exit by themselves or through a power loss.
   var mayLoseContainers: Bool
-  /// A supervisor is killed: an end may go unseen, which counts as a failure.
+  /// Whether a supervisor is killed, so that an exit may go unobserved and count as a failure.
   var mayLoseExits = false
 
   private var uid: String { PodScript.uid }
@@ -43,7 +44,7 @@ struct PodLifecycleChecker {
     return nil
   }
 
-  /// Compares a pod that has had its time with all that its user asked for.
+  /// Compares a converged pod with the user's edits.
   func difference(_ node: HollowNode, status: JSONValue?, from editCounts: PodScript.EditCounts)
     -> String?
   {
@@ -75,13 +76,13 @@ struct PodLifecycleChecker {
     return nil
   }
 
-  /// Checks that a pod has ended, says so, and has given its sandbox back.
+  /// Checks that the pod has terminated, reports a terminal phase, and has released its sandbox.
   func checkTerminated(_ node: HollowNode, status: JSONValue?) -> String? {
     guard let status, Self.isTerminal(status) else { return "no end: \(status?.text() ?? "")" }
     return checkNoLeaks(node)
   }
 
-  /// Checks at every moment that a node in trouble takes no step before the one that it relies on.
+  /// Checks that a disrupted node performs its termination steps in order. Runs after every step.
   func checkDisruptionOrder(
     _ node: HollowNode, status: JSONValue?, editCounts: PodScript.EditCounts
   ) -> String? {
@@ -101,13 +102,13 @@ struct PodLifecycleChecker {
     return stopped.map { "\($0) is stopped while its pod is reported as ready" }
   }
 
-  /// Checks that the control plane knows of the pod's coming end.
+  /// Checks that the control plane was notified of the pod's upcoming termination.
   func checkDisruptionAnnounced(status: JSONValue?) -> String? {
     let isAnnounced = Self.has("DisruptionTarget", status) || status.map(Self.isTerminal) == true
     return isAnnounced ? nil : "no end is announced: \(status?.text() ?? "")"
   }
 
-  /// Checks that a pod on a node in trouble has ended, and says why.
+  /// Checks that a pod on a disrupted node has terminated with the expected reason.
   func checkDisruptionReason(
     _ node: HollowNode, status: JSONValue?, after disruption: NodeDisruption
   ) -> String? {
@@ -119,7 +120,7 @@ struct PodLifecycleChecker {
     return disruption.reasons.contains(reason) && isMarked ? nil : "it ended as \(reason.text())"
   }
 
-  /// Checks that nothing is left of a pod whose key is gone.
+  /// Checks that nothing remains of a pod whose key was deleted.
   func checkCleanedUp(_ node: HollowNode, status: JSONValue?, watches: Int) -> String? {
     if status != nil { return "its report is left" }
     if !node.podUIDs.isEmpty { return "its folder is left" }

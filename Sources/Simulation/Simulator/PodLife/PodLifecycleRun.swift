@@ -2,12 +2,12 @@ import Base
 import JSON
 import NodeAgentCore
 
-/// One life of a script's pod on a hollow node, with at most one blow.
+/// One lifecycle of a script's pod on a hollow node, with at most one crash.
 struct PodLifecycleRun {
-  /// Each strikes right behind the effect of this number.
+  /// A crash that occurs immediately after the effect with this number.
   enum Crash: Equatable {
     case agent(Int)
-    /// Counted by the agent's effects.
+    /// A power loss, counted in the agent's effects.
     case power(Int)
     case supervisor(Int)
   }
@@ -15,7 +15,8 @@ struct PodLifecycleRun {
   private let script: PodScript
   private let crash: Crash?
   private let disruption: NodeDisruption?
-  /// The control plane confirms that the pod has left its Services; otherwise it is silent.
+  /// Whether the control plane confirms that the pod has left its Services. Otherwise it does not
+  /// respond.
   private let confirmsDrain: Bool
   private var isDisrupted = false
   private let downtime: Duration
@@ -29,7 +30,7 @@ struct PodLifecycleRun {
   private var startAt: Instant? = Instant(nanoseconds: 0)
   private var violation: String?
 
-  /// Longer than any back-off that a script can come to.
+  /// Longer than any backoff that a script can reach.
   private static let timeout = Duration.seconds(3_600)
 
   var agentEffects: Int { node.effectCount }
@@ -65,7 +66,7 @@ struct PodLifecycleRun {
     node.crashAfterEffect = fatalEffect
   }
 
-  /// Answers the first promise that was broken; nil where all were kept.
+  /// Runs the script and returns the first violation, or nil.
   mutating func run() -> String? {
     let desired = keys.desiredPod(PodScript.uid)
     store[desired] = script.desired(editCounts)
@@ -116,7 +117,7 @@ struct PodLifecycleRun {
     }
   }
 
-  /// Lets time pass until nothing is amiss any more.
+  /// Advances time until the check returns nil.
   private mutating func waitUntilValid(_ validate: (Self) -> String?) {
     var pause = Duration.milliseconds(100)
     while violation == nil {

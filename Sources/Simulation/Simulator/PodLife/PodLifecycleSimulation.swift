@@ -1,13 +1,14 @@
-/// One seeded pod on the real agent's core and supervision, from its images to its teardown. The
-/// life is lived once in peace, and then again for every single effect in it, with a kill or a loss
-/// of power right behind that effect.
+/// Runs one seeded pod on the real agent core and supervisor logic, from image pull to teardown. It
+/// runs once without faults, then once per effect with a kill or power loss immediately after that
+/// effect.
 public enum PodLifecycleSimulation {
   public struct Report: Equatable, Sendable {
-    /// A hash of the lives' lengths: equal in every run of the seed by the same program.
+    /// A hash of the runs' effect counts. It is the same for every run of a seed with the same
+    /// binary.
     public let trace: UInt64
-    /// The first life that broke a promise, in words; empty where none did.
+    /// The violation of the first failing run, or empty.
     public let violations: [String]
-    /// How many lives met their blow.
+    /// The number of runs with a crash that passed.
     public let crashes: Int
   }
 

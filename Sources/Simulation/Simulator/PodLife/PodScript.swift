@@ -1,15 +1,15 @@
 import Base
 import JSON
 
-/// A seeded pod, and what its user does to it.
+/// A seeded pod and the user's edits to it.
 struct PodScript {
   let isProcess: Bool
   let restartPolicy: String
   let initContainers: [(name: String, isSidecar: Bool)]
   let mainContainers: [String]
-  /// In order, each behind a pause.
+  /// The edits in order, each after a pause.
   private(set) var edits: [(pause: Duration, edit: Edit)] = []
-  /// The pod is deleted after this time, wherever it stands; nil lets it settle first.
+  /// The time after which the pod is deleted, regardless of its state. If nil, it converges first.
   let lifetime: Duration?
   let isDeletedByForce: Bool
   private let hasHooks: Bool
@@ -21,7 +21,7 @@ struct PodScript {
     case debug
   }
 
-  /// How often each edit has been made.
+  /// The number of times that each edit was applied.
   typealias EditCounts = [Edit: Int]
 
   static let uid = "u1"

@@ -2,23 +2,23 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Whether our own deletions leave a Deployment at least replicas - maxUnavailable available pods.
-/// What nodes, the user and evictions took away does not count against us until the Deployment has
-/// all that it wants again.
+/// Checks that deletions by controllers leave a Deployment at least replicas - maxUnavailable
+/// available pods. Pods lost to node failures, the user or evictions are excused until the
+/// Deployment is fully available again.
 struct AvailabilityChecker: HistoryChecker {
   static let name = "availability"
 
   private struct State {
     var bounds = DeploymentBounds()
-    /// Available pods lost to others.
+    /// The number of available pods lost to external causes.
     var losses = 0
   }
 
   private var states: [String: State] = [:]
-  /// By ReplicaSet: what had to be available when it was last scaled down.
+  /// For each ReplicaSet, the minimum availability when it was last scaled down.
   private var minWhenScaledDown: [String: Int64] = [:]
-  /// By ReplicaSet: its pods that were not available then. One that became available before it was
-  /// deleted was given up for what it was.
+  /// For each ReplicaSet, its pods that were unavailable at that time. They may be deleted even if
+  /// they have become available since.
   private var expendablePods: [String: Set<String>] = [:]
 
   mutating func check(_ moment: ObservedRevision) -> String? {
@@ -51,7 +51,7 @@ struct AvailabilityChecker: HistoryChecker {
     guard after < before else { return }
     minWhenScaledDown[set.meta.uid] = state.bounds.availableMin
     let unavailable = view.activePods(ofSet: set.meta.uid).filter { !$0.isAvailable }
-    // Where some are kept, the newly available must be among them.
+    // If some pods remain, the controller must keep those that have become available.
     expendablePods[set.meta.uid] = after == 0 ? Set(unavailable.map(\.meta.uid)) : []
   }
 
@@ -82,14 +82,15 @@ struct AvailabilityChecker: HistoryChecker {
       + "available, \(requiredCount) must be"
   }
 
-  /// A set has yet to delete pods, and may choose them before it has heard of a loss.
+  /// Whether a ReplicaSet still has to delete pods. It may choose them before it observes a loss.
   private static func isScalingDown(_ deployment: String, _ view: ClusterView) -> Bool {
     view.dependents(of: deployment).contains { set in
       view.activePods(ofSet: set.meta.uid).count > set.json["spec"]?["replicas"]?.int64 ?? .max
     }
   }
 
-  /// The pod's node is gone or was told to let its pods go, or its namespace goes.
+  /// Whether the pod's node is missing, has no heartbeat or has a NoExecute taint, or its namespace
+  /// is being deleted.
   private static func isLost(_ pod: StoredObject, _ view: ClusterView) -> Bool {
     guard let node = pod.pod?.node,
       let object = view[ObjectKey(.node, name: node)],

@@ -1,9 +1,9 @@
 import JSON
 import Objects
 
-/// Whether a pod comes from its creation to Running within at most 8 revisions and 4 times the
-/// bytes of its final object, all its keys and events counted. Holds where nothing goes wrong
-/// meanwhile, and the pod does not have to wait for a node.
+/// Checks that a pod goes from creation to Running in at most 8 revisions and 4 times the bytes of
+/// its final object, including all its keys and events. Applies only without faults, and if the pod
+/// does not wait for a node.
 struct BudgetChecker: HistoryChecker {
   static let name = "budget"
   static let revisionsMax = 8
@@ -14,7 +14,7 @@ struct BudgetChecker: HistoryChecker {
     var bytes = 0
   }
 
-  /// Pods that do not run yet.
+  /// The costs of the pods that are not running yet.
   private var costs: [String: Cost] = [:]
 
   mutating func check(_ moment: ObservedRevision) -> String? {

@@ -3,9 +3,9 @@ import JSON
 import ObjectRules
 import Objects
 
-/// Whether a revision changes at most one object of each API collection: a client that resumes a
-/// watch at a resourceVersion would miss the second one. Events end together with their lease, and
-/// the quotas that limit one object are charged for it together: API servers tell these again.
+/// Checks that a revision changes at most one object of each API collection, because a client that
+/// resumes a watch at a resourceVersion would miss the second. The exceptions are Events that
+/// expire with their lease, and quotas charged for the same object; API servers resend those.
 struct CollectionChecker: HistoryChecker {
   static let name = "one-object"
 
@@ -29,7 +29,7 @@ struct CollectionChecker: HistoryChecker {
 }
 
 extension ObservedRevision.Change {
-  /// Nothing but what the quota says is used changed, together with an object of its namespace that
+  /// Whether only the quota's `status.used` changed, together with an object in its namespace that
   /// it counts.
   fileprivate func isCharged(in moment: ObservedRevision) -> Bool {
     guard let old, let new, created == nil else { return false }

@@ -2,12 +2,11 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Whether nothing is made twice for one decision: no pod beyond what its ReplicaSet wants or
-/// wanted in a generation that its controller may still act by, no second ReplicaSet of one
-/// template.
+/// Checks that no decision creates an object twice: no pod exceeds its ReplicaSet's replicas in any
+/// generation that the controller may still act on, and no two ReplicaSets have the same template.
 struct DecisionChecker: HistoryChecker {
   static let name = "decision"
-  /// By ReplicaSet: replicas by generation, from the observed one on.
+  /// For each ReplicaSet, the desired replicas of each generation since the observed one.
   private var desiredReplicas: [String: [Int64: Int64]] = [:]
 
   mutating func check(_ moment: ObservedRevision) -> String? {

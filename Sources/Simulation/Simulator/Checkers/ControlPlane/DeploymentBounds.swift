@@ -2,8 +2,8 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// What a Deployment's spec allowed, generation by generation: a controller that has not yet seen
-/// the newest one acts rightly by an older.
+/// The limits of a Deployment's spec for each generation. A controller that has not observed the
+/// newest generation may correctly act on an older one.
 struct DeploymentBounds {
   struct Bounds {
     /// spec.replicas + maxSurge
@@ -36,7 +36,7 @@ struct DeploymentBounds {
     guard spec?["strategy"]?["type"]?.string != "Recreate" else {
       return Bounds(podsMax: replicas, availableMin: 0)
     }
-    // The simulated user writes whole numbers.
+    // The simulated user writes integers, not percentages.
     let rolling = spec?["strategy"]?["rollingUpdate"]
     let surge = rolling?["maxSurge"]?.int64 ?? 0
     let unavailable = rolling?["maxUnavailable"]?.int64 ?? 0
@@ -45,7 +45,7 @@ struct DeploymentBounds {
 }
 
 extension ClusterView {
-  /// The Deployment that a pod belongs to through its ReplicaSet, as far as they exist.
+  /// Returns the Deployment that owns a pod through its ReplicaSet, if both exist.
   func deployment(ofPod pod: StoredObject) -> StoredObject? {
     guard let set = replicaSet(ofPod: pod), let owner = set.meta.controller else { return nil }
     return object(uid: owner.uid).flatMap { $0.objectKey?.kind == .deployment ? $0 : nil }
@@ -56,7 +56,7 @@ extension ClusterView {
     return object(uid: owner.uid).flatMap { $0.objectKey?.kind == .replicaSet ? $0 : nil }
   }
 
-  /// A ReplicaSet's pods that count: neither ended nor being deleted.
+  /// Returns a ReplicaSet's active pods: neither terminated nor being deleted.
   func activePods(ofSet uid: String) -> [StoredObject] {
     dependents(of: uid).filter {
       $0.meta.controller?.uid == uid && $0.objectKey?.kind == .pod && $0.isActive

@@ -1,6 +1,7 @@
 import Objects
 
-/// Whether no pod is desired on two nodes at once, and bound to one node for good.
+/// Checks that no pod is desired on two nodes simultaneously, and that a pod's binding never
+/// changes.
 struct DesiredNodeChecker: HistoryChecker {
   static let name = "one-node"
   private var nodes: [String: String] = [:]

@@ -2,8 +2,8 @@ import Base
 import JSON
 import Objects
 
-/// Whether pods are taken from a node only when it lost its heartbeat for as long as they tolerate:
-/// a node that is slow, or back in time, keeps its pods.
+/// Checks that a pod is evicted only after its node's heartbeat was missing for the pod's
+/// toleration period. A node that is slow, or returns in time, keeps its pods.
 struct EvictionChecker: HistoryChecker {
   static let name = "eviction"
 
@@ -33,7 +33,7 @@ struct EvictionChecker: HistoryChecker {
     return "\(evicted.meta.name) is evicted from \(node), which was not gone for \(tolerated)"
   }
 
-  /// The pod whose deletion is told as an eviction.
+  /// Returns the pod that this revision deletes with an eviction event.
   private static func evicted(_ moment: ObservedRevision) -> StoredObject? {
     let isEviction = moment.changes.contains { change in
       change.kind == .event && change.created?.json["reason"]?.string == "TaintManagerEviction"

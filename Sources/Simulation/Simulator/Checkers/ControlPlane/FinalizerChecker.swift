@@ -1,6 +1,6 @@
 import Objects
 
-/// Whether an object with a finalizer of the user's stays until the user takes it off.
+/// Checks that an object with a user's finalizer exists until the user removes the finalizer.
 struct FinalizerChecker: HistoryChecker {
   static let name = "finalizer"
 

@@ -1,12 +1,13 @@
 import Base
 
-/// Whether no name runs twice at once: two pods of one namespace and name, on one node or on two.
+/// Checks that two pods with the same namespace and name never run simultaneously, on one node or
+/// on two.
 struct IdentityChecker {
   static let name = "identity"
-  /// By node, then by uid: what each one is called.
+  /// The name of each running pod, by node and UID.
   private var running: [String: [String: String]] = [:]
 
-  /// `pods`: the pods whose containers run on the node now, each uid with its namespace and name.
+  /// `pods` maps the UID of each pod now running on the node to its namespace and name.
   mutating func record(_ pods: [String: String], on node: String) -> String? {
     running[node] = pods
     var locations: [String: String] = [:]

@@ -3,9 +3,9 @@ import EtcdAPI
 import JSON
 import Objects
 
-/// Whether every write of a reconciler that elects a leader came from the one that led when the
-/// store applied it: the oldest candidate of the history. The writer is known from the calls that
-/// went out, and what it is from what it wrote; no component is asked.
+/// Checks that every write of a leader-elected reconciler came from the leader, the oldest
+/// candidate, at the time the store applied it. The writer is identified from the recorded calls,
+/// and the component from the content of the write, without asking any component.
 struct LeadershipChecker: HistoryChecker {
   static let name = "leadership"
   /// By component: each candidate's creation revision and lease.
@@ -24,14 +24,14 @@ struct LeadershipChecker: HistoryChecker {
   }
 
   private func problem(in moment: ObservedRevision) -> String? {
-    // Candidates come and go by themselves.
+    // Candidates create and delete their own keys.
     let isElection = moment.changes.allSatisfy { $0.key.collection == .candidates }
     guard !moment.authors.isEmpty, !isElection,
       let component = Self.component(moment) ?? Self.declaredComponent(moment.authors)
     else { return nil }
     let isFromLeader = moment.authors.contains { author in
       guard case .process = author.writer else { return true }
-      // Two reconcilers may have asked for the same deletion, each behind its own fence.
+      // Two reconcilers may have requested the same deletion, each with its own fence.
       let authorComponent = Self.component(moment) ?? Self.declaredComponent([author]) ?? component
       let leader = (candidates[authorComponent] ?? []).min { $0.created < $1.created }
       return leader.map { author.leases.contains($0.lease) } ?? false
@@ -42,7 +42,7 @@ struct LeadershipChecker: HistoryChecker {
       + moment.changes.map { "\($0.key)" }.joined(separator: ", ")
   }
 
-  /// Whose work a revision is, by what it does.
+  /// Infers the component that wrote a revision from its changes.
   private static func component(_ moment: ObservedRevision) -> String? {
     for change in moment.changes {
       guard let new = change.new else { continue }
@@ -65,7 +65,7 @@ struct LeadershipChecker: HistoryChecker {
       && old.json["metadata"] == new.json["metadata"]
   }
 
-  /// Whose work the writers say that it is, by the fence.
+  /// Returns the component that the writers name in their leadership fence.
   private static func declaredComponent(_ authors: [TxnTracker.Entry]) -> String? {
     for author in authors {
       for compare in author.txn.compare where compare.rangeEnd.isEmpty {

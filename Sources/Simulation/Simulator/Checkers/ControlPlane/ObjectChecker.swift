@@ -1,8 +1,8 @@
 import JSON
 import Objects
 
-/// Whether values keep their form: no resourceVersion inside, a uid that stays, a way out that is
-/// never taken back, a status only behind a spec's generation.
+/// Checks the invariants of stored objects: they contain no resourceVersion, the UID never changes,
+/// a deletion is never undone, and the generation never decreases.
 struct ObjectChecker: HistoryChecker {
   static let name = "object"
 

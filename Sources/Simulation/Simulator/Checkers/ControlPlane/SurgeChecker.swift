@@ -2,13 +2,13 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Whether a Deployment's pods stay within replicas + maxSurge. A ReplicaSet counts with what it is
-/// asked for or with its pods that are not on their way out, whichever is more: what was promised
-/// within the bounds may still come after the user has asked for fewer, but nothing is added to it.
+/// Checks that a Deployment's pods stay within replicas + maxSurge. Each ReplicaSet counts with its
+/// desired replicas or its active pods, whichever is greater. Pods requested within the limit may
+/// still be created after the user scales down, but the total must not grow.
 struct SurgeChecker: HistoryChecker {
   static let name = "surge"
   private var bounds: [String: DeploymentBounds] = [:]
-  /// By Deployment, after the revision before.
+  /// The total of each Deployment after the previous revision.
   private var committedPods: [String: Int64] = [:]
 
   mutating func check(_ moment: ObservedRevision) -> String? {
@@ -22,7 +22,7 @@ struct SurgeChecker: HistoryChecker {
       guard let podsMax = bounds[deployment.meta.uid]?.podsMax else { continue }
       let now = Self.committedPods(by: deployment, in: moment.view)
       let before = committedPods.updateValue(now, forKey: deployment.meta.uid) ?? 0
-      // Orphans come back to a Deployment as many as they are.
+      // Adopting orphans may exceed the limit.
       if now > podsMax, now > before, !moment.changes.contains(where: Self.isAdoption) {
         problem = "\(deployment.meta.name) has or awaits \(now) pods and may have \(podsMax)"
       }

@@ -2,24 +2,25 @@ import Base
 import JSON
 import ReconcilerKit
 
-/// A story about one controller, for the scenario `workloads`. It is a row of
+/// A scenario for one controller in the `workloads` simulation. Each is listed in
 /// `WorkloadSimulation.stories`.
 ///
-/// Its `reconcilers` are only those that it is about. The scheduler and the reconcilers of pods,
-/// nodes, namespaces and garbage are added, and the namespace `default` comes by itself.
+/// `reconcilers` lists only those under test. The scheduler, the pod, node, namespace and garbage
+/// collection reconcilers, and the `default` namespace are added automatically.
 protocol WorkloadScenario: ClusterScenario {
-  /// Names it for `--story`.
+  /// The name used with `--story`.
   static var name: String { get }
-  /// The mistakes that this story must find.
+  /// The deliberate bugs that this scenario must detect.
   static var plantedBugs: [PlantedBug] { get }
 
-  /// Draws the story. The plan names the nodes; a story that takes long extends its times.
+  /// Generates the scenario. The plan lists the nodes, and a long scenario extends the plan's
+  /// timeouts.
   init(random: inout PRNG, plan: inout ControlPlan)
 }
 
 extension WorkloadScenario {
-  /// Makes a pod template with the label `app`. Its pods leave a lost node after four seconds.
-  /// With `runMilliseconds` their container ends after that time, with `exitCode`.
+  /// Returns a pod template with the label `app`. Its pods are evicted from a lost node after four
+  /// seconds. With `runMilliseconds`, the container exits with `exitCode` after that time.
   static func template(
     app: String, image: String = "app:v1", restartPolicy: String = "Always",
     runMilliseconds: Int? = nil, exitCode: Int = 0

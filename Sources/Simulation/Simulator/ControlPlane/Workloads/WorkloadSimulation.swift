@@ -3,8 +3,8 @@ import Objects
 import ReconcilerKit
 import Reconcilers
 
-/// The scenario `workloads`: each seed tells the story of one controller, on the cluster and under
-/// the faults of `ControlSimulation`.
+/// The `workloads` simulation: each seed runs the scenario of one controller, with the cluster and
+/// faults of `ControlSimulation`.
 public enum WorkloadSimulation {
   private static var scenarios: [any WorkloadScenario.Type] {
     [
@@ -26,20 +26,21 @@ public enum WorkloadSimulation {
 
   public static var scenarioNames: [String] { scenarios.map { $0.name } }
 
-  /// Names the story that a seed tells unless another one is asked for.
+  /// Returns the name of the default scenario for a seed.
   public static func scenario(of seed: UInt64) -> String {
     scenarioNames[Int(seed % UInt64(scenarios.count))]
   }
 
-  /// The names of the mistakes that the stories must find.
+  /// The names of the deliberate bugs that the scenarios must detect.
   public static var plantedBugs: [String] { scenarios.flatMap { $0.plantedBugs.map(\.rawValue) } }
 
-  /// Names the story that must find a mistake; nil for a mistake of another scenario.
+  /// Returns the name of the scenario that must detect a bug, or nil if the bug belongs to another
+  /// simulation.
   public static func scenario(finding bug: String) -> String? {
     scenarios.first { $0.plantedBugs.contains { $0.rawValue == bug } }?.name
   }
 
-  /// Runs one seed of a story, which is one of `scenarioNames`, to its end. Deterministic.
+  /// Runs one seed of a scenario from `scenarioNames` to its end. Deterministic.
   public static func run(
     scenario name: String, seed: UInt64, options: ControlSimulation.Options = .init()
   ) -> ControlSimulation.Report {
@@ -47,7 +48,7 @@ public enum WorkloadSimulation {
       preconditionFailure("there is no story \(name)")
     }
     return ControlSimulation.run(seed: seed, options: options) { random, plan in
-      // Containers end when the story says so, and thus every run must come to rest.
+      // Containers exit only as the scenario specifies, so every run must converge.
       plan.hasExits = false
       let scenario = type.init(random: &random, plan: &plan)
       if plan.groups.contains(["others"]) {
@@ -58,7 +59,7 @@ public enum WorkloadSimulation {
   }
 }
 
-/// A controller's story together with the reconcilers that every pod needs.
+/// A controller's scenario, combined with the reconcilers that every pod needs.
 private struct CompleteWorkloadScenario: ClusterScenario {
   let reconcilers: [any Reconciler]
   private let scenario: any WorkloadScenario

@@ -137,7 +137,7 @@ extension ModelCluster {
       + [ModelEffect("renew") { try $0.renewCertificates(on: host) }, commit]
   }
 
-  /// `keelson certs replace-ca`, and the copies that it asks for.
+  /// `keelson certs replace-ca`, and the manual copying to other hosts that it requires.
   mutating func replaceCAs(on host: Int, copyingTo others: [Int]) -> [ModelEffect] {
     guard var next = hosts[host].files.caBundle else { return [] }
     let plan = RotationPlan(now: time(on: host), validity: certificateSettings)

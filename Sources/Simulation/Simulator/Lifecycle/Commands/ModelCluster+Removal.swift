@@ -6,7 +6,7 @@ extension ModelCluster {
   func remove(_ name: String, on host: Int) throws -> [ModelEffect] {
     let store = try store(for: host)
     let list = history(of: host, adding: store).includingMissing(stores[store].records.list)
-    // The command fails with "not found", which tells the operator that the host is gone.
+    // The command fails with "not found", from which the operator knows that the host is removed.
     guard list[name] != nil else { return [] }
     let record = try HostRemovalPlan.record(
       named: name, in: list, localHost: try plan(of: host), isRunning: false)

@@ -1,7 +1,7 @@
 import Base
 import ClusterCore
 
-/// A CA. Its identifier stands for its key.
+/// A CA. Its identifier represents its key.
 struct ModelCA: Hashable {
   let id: Int
   let lifetime: CertificateLifetime

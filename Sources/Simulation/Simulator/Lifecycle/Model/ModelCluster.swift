@@ -16,7 +16,7 @@ struct ModelCluster {
   var hasSingleCA = false
   var hasAPIAddress = false
   var bug: LifecycleBug?
-  /// The first safety rule that an effect has broken.
+  /// The first safety invariant that an effect has violated.
   var violation: String?
   /// Whether a new CA has started signing without some hosts, because its deadline had passed.
   var hasPassedRotationDeadline = false
@@ -137,7 +137,7 @@ struct ModelCluster {
     return hosts[server].files.member?.store ?? 0
   }
 
-  /// The store refuses a removal that would leave too few reachable members.
+  /// The store rejects a removal that would leave too few reachable members.
   mutating func removeMember(_ id: UInt64, through server: Int) throws {
     guard let store = servingStore(on: server) else { return }
     let remaining = reachableVoters(of: server).count { hosts[$0].files.member?.id != id }
@@ -147,7 +147,7 @@ struct ModelCluster {
     stores[store].members.removeAll { $0.id == id }
   }
 
-  /// Does what a running member without data does: it creates a store, or joins one that lists it.
+  /// Simulates the start of a member without data: it creates a store, or joins one that lists it.
   mutating func startMember(on host: Int) {
     guard hosts[host].processes != nil, hosts[host].files.member == nil,
       let plan = hosts[host].files.plan, plan.roles.contains(.store)

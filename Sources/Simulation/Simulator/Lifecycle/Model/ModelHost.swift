@@ -49,7 +49,7 @@ struct ModelHost {
   }
 
   struct Processes {
-    /// By component.
+    /// The running version of each component.
     var versions: [String: Int]
     /// Only the member is running.
     var isMemberOnly = false
@@ -59,7 +59,7 @@ struct ModelHost {
     var started: WallTime?
   }
 
-  /// The memory of the host agent.
+  /// The in-memory state of the host agent.
   struct Agent {
     var watchedStore: Int?
     var revision = 0

@@ -86,7 +86,7 @@ struct AutoscalerScenario: WorkloadScenario {
     ]
   }
 
-  /// The user notes on the autoscaler how much each pod is to use.
+  /// Annotates the autoscaler with the usage that each pod should report.
   private static func load(_ usage: String) -> UserAction {
     .edit(key, "metadata") { $0["annotations"] = ["load": .string(usage)] }
   }

@@ -3,7 +3,8 @@ import Objects
 import ReconcilerKit
 
 extension ControlCluster {
-  /// Stands in for the metrics API. It asks the hollow nodes, and fails now and then among faults.
+  /// Simulates the metrics API by querying the hollow nodes. It occasionally fails during the fault
+  /// phase.
   func queryUsage(_ request: UsageRequest) -> UsageResponse.Outcome {
     if !isFaultFree, world.random.chance(Ratio(1, in: 10)) {
       return .failed(reason: "no API server answers")

@@ -2,8 +2,9 @@ import Base
 import JSON
 import Objects
 
-/// Checks each change of an autoscaled workload's size: it stays within the bounds and the rate,
-/// its autoscaler tells of it, and no scale-down comes within the window after a scale-up.
+/// Checks each replica change of an autoscaled workload: it respects the bounds and the rate limit,
+/// the autoscaler's status reports it, and no scale-down occurs within the stabilization window
+/// after a scale-up.
 struct ScalingChecker: HistoryChecker {
   static let name = "scaling"
 
@@ -18,7 +19,7 @@ struct ScalingChecker: HistoryChecker {
   private var peak: Int64 = 0
   private var lastScaleUp: WallTime?
 
-  /// A status tells whole seconds, and the clocks of processes differ by half of one.
+  /// Status times have one-second precision, and process clocks differ by up to half a second.
   private static let slackSeconds: Int64 = 2
 
   init(target: ObjectKey, limits: Limits) {

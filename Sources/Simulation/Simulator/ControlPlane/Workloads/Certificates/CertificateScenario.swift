@@ -6,8 +6,8 @@ import ReconcilerKit
 import Reconcilers
 import Registry
 
-/// Requests for certificates that are approved, denied or left alone, while nodes gain, lose and
-/// regain the right to renew their own.
+/// CertificateSigningRequests are approved, denied or left pending, while nodes gain, lose and
+/// regain the permission to renew their own certificates.
 struct CertificateScenario: WorkloadScenario {
   static let name = "certificates"
   static let plantedBugs = [PlantedBug.signedUnapproved]
@@ -19,7 +19,7 @@ struct CertificateScenario: WorkloadScenario {
   ]
   private(set) var actions: [UserAction] = []
 
-  /// Made by `openssl req -new -newkey ed25519 -subj /O=system:nodes/CN=system:node:n1`.
+  /// Generated with `openssl req -new -newkey ed25519 -subj /O=system:nodes/CN=system:node:n1`.
   private static let pem = """
     -----BEGIN CERTIFICATE REQUEST-----
     MIGvMGMCAQAwMDEVMBMGA1UECgwMc3lzdGVtOm5vZGVzMRcwFQYDVQQDDA5zeXN0

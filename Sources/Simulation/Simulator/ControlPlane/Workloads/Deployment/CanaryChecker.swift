@@ -3,13 +3,13 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Checks that every pod reads an immutable copy that exists, and that no set grows beyond one pod
-/// beside another before a pod of its own was ready some time ago.
+/// Checks that every pod uses an existing immutable ConfigMap copy, and that during a rollout a
+/// ReplicaSet grows beyond one pod only after one of its pods has been ready for the canary period.
 struct CanaryChecker: HistoryChecker {
   static let name = "canary"
-  /// The story's four seconds, less the rounding of a pod's times and the difference of clocks.
+  /// The scenario's four seconds, minus timestamp rounding and clock skew.
   private static let canaryPeriod = Duration.seconds(2)
-  /// By ReplicaSet: since when its first ready pod said that it was.
+  /// For each ReplicaSet, when its first pod became ready.
   private var firstReady: [String: WallTime] = [:]
 
   mutating func check(_ moment: ObservedRevision) -> String? {

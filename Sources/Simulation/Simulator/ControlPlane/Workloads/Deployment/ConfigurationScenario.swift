@@ -4,8 +4,8 @@ import Objects
 import ReconcilerKit
 import Reconcilers
 
-/// A Deployment rolls changes of its ConfigMap out. Then a template that fits no node comes
-/// together with one more change, and both are reverted.
+/// A Deployment rolls out changes to its ConfigMap. Then an unschedulable template is applied
+/// together with another change, and both are reverted.
 struct ConfigurationScenario: WorkloadScenario {
   static let name = "configuration"
   static let plantedBugs: [PlantedBug] = []
@@ -31,7 +31,7 @@ struct ConfigurationScenario: WorkloadScenario {
       .sleep(for: .seconds(random.below(4))), setColor("green"),
       .sleep(for: .seconds(random.below(6))), setColor("blue"), .deleteAnyPod(),
       .wait(until: "all pods are blue") { Self.differences(in: $0).isEmpty },
-      // Faults would make the sound rollouts late too.
+      // Enable reverting only now, because faults could make healthy rollouts miss their deadline.
       .edit(Self.web, "metadata") {
         $0.edit("annotations") { $0["keelson.dev/revert-on-failure"] = "true" }
       },

@@ -2,8 +2,8 @@ import NetworkModel
 import Objects
 import ReconcilerKit
 
-/// Checks that a version gets no traffic by accident: the Service has weights before a second
-/// version gets its first pod, and a version has no share of the traffic when it loses its last.
+/// Checks that no version gets traffic unintentionally: the Service has weights before a second
+/// version gets its first pod, and a version has weight 0 when it loses its last pod.
 struct WeightChecker: HistoryChecker {
   static let name = "weights"
   let service: ObjectKey

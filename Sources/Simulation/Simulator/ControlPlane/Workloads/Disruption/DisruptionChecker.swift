@@ -2,11 +2,11 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Checks a budget that selects all pods: an eviction leaves as many healthy as it needs, and its
-/// reconciler never counts more than there have been since the last eviction.
+/// Checks a PodDisruptionBudget that selects all pods: an eviction leaves enough healthy pods, and
+/// the status never reports more healthy pods than have existed since the last eviction.
 struct DisruptionChecker: HistoryChecker {
   static let name = "disruption"
-  /// The budget needs at least these, whatever its status says.
+  /// The minimum number of healthy pods, regardless of the budget's status.
   private let healthyMin: Int64
   private var maxHealthySinceEviction = 0
 
@@ -14,7 +14,7 @@ struct DisruptionChecker: HistoryChecker {
     self.healthyMin = healthyMin
   }
 
-  /// Tells whether the change is the eviction of a healthy pod.
+  /// Whether the change is the eviction of a healthy pod.
   static func isEviction(_ change: ObservedRevision.Change) -> Bool {
     guard change.kind == .pod, change.isDeletion, change.old?.isAvailable == true else {
       return false

@@ -20,7 +20,7 @@ struct DisruptionScenario: WorkloadScenario {
   private var web = UserWorkload(kind: .deployment, namespace: "default", name: "web")
   private let rule: Rule
 
-  /// Each rule keeps two of three pods, and `ofFour` of four.
+  /// Each rule requires two healthy pods out of three, and `ofFour` out of four.
   private typealias Rule = (field: String, value: JSONValue, ofFour: Int)
   private static let rules: [Rule] = [
     ("minAvailable", 2, 2), ("minAvailable", "60%", 3), ("maxUnavailable", 1, 3),
@@ -63,7 +63,7 @@ struct DisruptionScenario: WorkloadScenario {
       found: (status?.members ?? []).map { "\($0.name)=\($0.value.text())" } + pods)
   }
 
-  /// Tries until the budget lets one of these pods go.
+  /// Retries until the budget allows evicting one of the matching pods.
   private static func evict(where matches: @escaping (StoredObject) -> Bool) -> UserAction {
     UserAction("evict a pod") { context in
       context.anyPod(where: matches).map { eviction(of: $0, context) } ?? .wait

@@ -4,8 +4,9 @@ import Objects
 import ReconcilerKit
 import Reconcilers
 
-/// Two CronJobs that have missed years of starts run every minute. The Jobs of one take longer than
-/// that, and are waited for or replaced. Those of the other are brief, and few are kept.
+/// Two CronJobs that have missed years of schedules run every minute. The Jobs of one take longer
+/// than a minute, so the next run is delayed or replaces them. The Jobs of the other are short,
+/// with a small history limit.
 struct CronJobScenario: WorkloadScenario {
   static let name = "cronjob"
   static let plantedBugs = [PlantedBug.concurrentRun]
@@ -17,7 +18,7 @@ struct CronJobScenario: WorkloadScenario {
   private let historyLimit: Int64
 
   init(random: inout PRNG, plan: inout ControlPlan) {
-    // Faults go on beyond the second start.
+    // Faults continue past the second scheduled run.
     plan.faultTime = .seconds(70)
     historyLimit = Int64(random.below(2))
     let keys = ["slow", "brief"].map { ObjectKey(.cronJob, namespace: "default", name: $0) }
@@ -76,11 +77,11 @@ struct CronJobScenario: WorkloadScenario {
   }
 }
 
-/// Each start happens once and not before its time, missed ones are not run one by one, and only
-/// the policy `Allow` lets two Jobs run side by side.
+/// Checks that each scheduled run starts once and not early, that missed runs are not started one
+/// by one, and that Jobs overlap only with the policy `Allow`.
 private struct CronStartChecker: HistoryChecker {
   static let name = "cron starts"
-  /// By the CronJob's uid.
+  /// The last scheduled time, by CronJob UID.
   private var lastStarts: [String: WallTime] = [:]
 
   mutating func check(_ moment: ObservedRevision) -> String? {

@@ -3,8 +3,8 @@ import ObjectRules
 import Objects
 import ReconcilerKit
 
-/// No pod is made beyond a Job's parallelism, for an index that another pod holds or has completed,
-/// or for a Job that is suspended or over.
+/// Checks that no pod is created beyond a Job's parallelism, for an index that is active or
+/// completed, or for a suspended or finished Job.
 struct JobParallelismChecker: HistoryChecker {
   static let name = "job parallelism"
 
@@ -27,16 +27,18 @@ struct JobParallelismChecker: HistoryChecker {
   }
 }
 
-/// A Job's status never counts more than has happened, and has counted all when the Job finishes.
+/// Checks that a Job's status never overcounts pods, and has counted all of them when the Job
+/// finishes.
 struct JobCountChecker: HistoryChecker {
   static let name = "job counts"
-  /// By the Job's uid.
+  /// The pod counts, by Job UID.
   private var tallies: [String: Tally] = [:]
 
   private struct Tally {
-    /// Pods that were let go in phase Succeeded. One that was deleted first may count as failed.
+    /// Pods whose finalizer was removed in phase Succeeded. A pod that was deleted first may count
+    /// as failed.
     var succeeded: Int64 = 0
-    /// The others that were let go, but for those that the Job itself had no use for.
+    /// Other pods whose finalizer was removed, except those that the Job no longer needed.
     var failed: Int64 = 0
     var succeededIndexes = JobIndexes()
   }
@@ -90,7 +92,7 @@ struct JobCountChecker: HistoryChecker {
   }
 }
 
-/// The checkers read Jobs and their pods themselves, so as not to share a reconciler's mistake.
+/// The checkers parse Jobs and pods independently, so that they do not share a reconciler's bugs.
 extension StoredObject {
   /// The final condition of a Job that has finished.
   var finalJobCondition: JSONValue? { jobCondition("Complete") ?? jobCondition("Failed") }
@@ -114,7 +116,7 @@ extension StoredObject {
 }
 
 extension ClusterView {
-  /// Returns a pod's Job, unless that is gone or on its way out.
+  /// Returns a pod's Job, unless it is deleted or being deleted.
   fileprivate func job(of pod: StoredObject) -> StoredObject? {
     let job = pod.meta.controller.flatMap { object(uid: $0.uid) }
     return job?.meta.isBeingDeleted == false ? job : nil

@@ -4,8 +4,8 @@ import Objects
 import ReconcilerKit
 import Reconcilers
 
-/// Two Jobs finish and expire with their pods. The user extends the time to live of one at about
-/// the moment at which it runs out.
+/// Two Jobs finish and expire with their pods. The user extends the TTL of one at about the time
+/// that it expires.
 struct JobExpiryScenario: WorkloadScenario {
   static let name = "job-expiry"
   static let plantedBugs = [PlantedBug.expiredEarly]
@@ -37,7 +37,7 @@ struct JobExpiryScenario: WorkloadScenario {
   }
 }
 
-/// No Job is deleted before the time to live has passed that it has at that moment.
+/// Checks that no Job is deleted before its current TTL has expired.
 private struct JobExpiryChecker: HistoryChecker {
   static let name = "time to live"
 

@@ -16,13 +16,13 @@ struct JobScenario: WorkloadScenario {
     Milestone("a Job completes") { $0.new?.finalJobCondition?["type"] == "Complete" }
   ]
   private(set) var actions: [UserAction] = []
-  /// The final condition of each Job that stays.
+  /// The expected final condition of each remaining Job.
   private var expectedConditions = ["indexed Complete", "plain Complete"]
 
   private static let (plain, indexed, third) = (key("plain"), key("indexed"), key("third"))
 
   init(random: inout PRNG, plan: inout ControlPlan) {
-    // Each pod that is lost in a row doubles the delay of the next, up to ten minutes.
+    // Each consecutive lost pod doubles the backoff of the next, up to ten minutes.
     plan.convergenceTimeout = .seconds(900)
     var spec = Self.spec(&random)
     spec["completionMode"] = "Indexed"

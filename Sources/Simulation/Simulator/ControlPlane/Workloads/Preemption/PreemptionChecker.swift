@@ -2,14 +2,14 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Checks every bind and every preemption of `PreemptionScenario`, whichever scheduler has made it.
+/// Checks every bind and preemption in `PreemptionScenario`, by any scheduler.
 struct PreemptionChecker: HistoryChecker {
   static let name = "preemption"
   private typealias Role = PreemptionScenario.Role
 
-  /// The budget needs so many healthy pods.
+  /// The number of healthy pods that the budget requires.
   private let minAvailable: Int
-  /// How many victims the nominations for each node can still account for.
+  /// For each node, the number of further victims that its nominations justify.
   private var allowances: [String: Int] = [:]
 
   init(minAvailable: Int) {

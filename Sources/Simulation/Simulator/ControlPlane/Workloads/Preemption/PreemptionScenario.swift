@@ -4,8 +4,9 @@ import Objects
 import ReconcilerKit
 import Reconcilers
 
-/// A cluster that is full of pods of low priority, two of them under a budget. A special pod comes,
-/// and then more urgent pods than there is room for. Meanwhile schedulers take turns.
+/// The cluster is full of low-priority pods, two of them covered by a budget. One pod with special
+/// constraints is created, followed by more high-priority pods than fit. Meanwhile, scheduler
+/// leadership changes.
 struct PreemptionScenario: WorkloadScenario {
   static let name = "preemption"
   static let plantedBugs = [PlantedBug.budgetPreempted, .equalsPreempted]
@@ -16,25 +17,25 @@ struct PreemptionScenario: WorkloadScenario {
   private(set) var actions: [UserAction]
   private let minAvailable: Int
 
-  /// The pods, by their label `app`.
+  /// The role of a pod, given by its `app` label.
   enum Role: String, CaseIterable {
-    /// These have a low priority.
+    /// Low priority.
     case batch
-    /// These have a low priority, and a budget.
+    /// Low priority, covered by a disruption budget.
     case kept
-    /// These have a high priority, as have all below.
+    /// High priority, like all following roles.
     case urgent
-    /// This one must be beside a batch pod, so it must not preempt.
+    /// Has affinity to a batch pod, so it must not preempt.
     case fan
-    /// This one must be apart from all batch pods, so it preempts all of one node.
+    /// Has anti-affinity to all batch pods, so it preempts all of them on one node.
     case loner
-    /// This one has `preemptionPolicy: Never`.
+    /// Has `preemptionPolicy: Never`.
     case polite
 
     init?(_ pod: StoredObject) { self.init(rawValue: pod.meta.labels["app"] ?? "") }
   }
 
-  /// Each pod asks for 2 of a hollow node's 8 processors.
+  /// Each pod requests 2 of a hollow node's 8 CPUs.
   static let podsPerNode = 4
 
   init(random: inout PRNG, plan: inout ControlPlan) {
@@ -60,7 +61,8 @@ struct PreemptionScenario: WorkloadScenario {
     ]
   }
 
-  /// At the end every node is full, and only the budget keeps pods of low priority on it.
+  /// At the end, every node is full, and the only low-priority pods on nodes are those that the
+  /// budget protects.
   func differences(in cluster: ControlCluster) -> [String] {
     let pods = cluster.view.objects(.pod)
     var differences = pods.filter { $0.json["status"]?["nominatedNodeName"] != nil }

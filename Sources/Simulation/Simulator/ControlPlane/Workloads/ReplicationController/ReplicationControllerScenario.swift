@@ -4,7 +4,7 @@ import Objects
 import ReconcilerKit
 import Reconcilers
 
-/// A ReplicationController is scaled, robbed of pods, and deleted and made anew.
+/// A ReplicationController is scaled, loses pods, and is deleted and recreated.
 struct ReplicationControllerScenario: WorkloadScenario {
   static let name = "replicationcontroller"
   static let plantedBugs: [PlantedBug] = [.unreadyReplicasUncounted]
@@ -48,7 +48,7 @@ struct ReplicationControllerScenario: WorkloadScenario {
   }
 }
 
-/// Checks that no pod is made for a ReplicationController that has enough of them.
+/// Checks that no pod is created beyond a ReplicationController's replicas.
 private struct ReplicaCountChecker: HistoryChecker {
   static let name = "replica-count"
 

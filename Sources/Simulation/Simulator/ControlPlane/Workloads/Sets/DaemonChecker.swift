@@ -2,14 +2,14 @@ import Base
 import Objects
 import ReconcilerKit
 
-/// Checks that a node has one daemon, or two during a surge, and that an update takes one served
-/// node at a time. Pods that a fault or the user took down do not count, since the controller
-/// hears of those late.
+/// Checks that a node has one daemon pod, or two during a surge, and that an update disrupts one
+/// node at a time. Pods deleted by a fault or the user do not count, since the controller observes
+/// those late.
 struct DaemonChecker: HistoryChecker {
   static let name = "daemon"
 
   let surges: Bool
-  /// The nodes that the update took down and that have not been served since.
+  /// The nodes whose pod the update deleted and that have had no ready pod since.
   var unavailableNodes: Set<String> = []
 
   mutating func check(_ moment: ObservedRevision) -> String? {

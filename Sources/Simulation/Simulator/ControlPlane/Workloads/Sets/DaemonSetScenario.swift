@@ -4,8 +4,8 @@ import Objects
 import ReconcilerKit
 import Reconcilers
 
-/// A DaemonSet is updated with or without a surge and recovers from a broken template. At the end
-/// a node is closed to it.
+/// A DaemonSet is updated with or without a surge and recovers from a broken template. Finally, a
+/// node is tainted to exclude it.
 struct DaemonSetScenario: RollingUpdateScenario {
   static let name = "daemonset"
   static let key = ObjectKey(.daemonSet, namespace: "default", name: "agent")
@@ -34,11 +34,11 @@ struct DaemonSetScenario: RollingUpdateScenario {
     actions =
       initialActions + Self.rollOutBrokenTemplate(thenRollTo: lastImage)
       + Self.taintAndDrain(taintedNode)
-    // Nodes are updated one after the other, which takes long where controllers keep being killed.
+    // Nodes are updated one at a time, which is slow if controllers keep being killed.
     plan.convergenceTimeout = .seconds(600)
   }
 
-  /// Taints a node and deletes its pods, which must not come back.
+  /// Taints a node and deletes its pods, which must not be recreated.
   private static func taintAndDrain(_ node: String) -> [UserAction] {
     let taint = Taint(key: "closed", effect: .noSchedule).view.json
     let addTaint = UserAction.edit(ObjectKey(.node, name: node)) { spec in

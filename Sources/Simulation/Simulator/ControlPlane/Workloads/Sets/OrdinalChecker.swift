@@ -3,15 +3,15 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Checks that the pods of a StatefulSet come and go in their turn, and that an ordinal is free
-/// only once its node has reported the pod's end. `IdentityChecker` sees to it, on the nodes
-/// themselves, that no ordinal runs twice.
+/// Checks that the pods of a StatefulSet are created and deleted in order, and that a pod is
+/// removed only after its node has reported its termination. `IdentityChecker` checks on the nodes
+/// that no ordinal runs twice.
 struct OrdinalChecker: HistoryChecker {
   static let name = "ordinal"
 
   let isOrdered: Bool
   let maxUnavailable: Int
-  /// The ordinals that an update took down and that have not served since.
+  /// The ordinals whose pod an update deleted and that have not been ready since.
   var unavailableOrdinals: Set<Int64> = []
 
   mutating func check(_ moment: ObservedRevision) -> String? {

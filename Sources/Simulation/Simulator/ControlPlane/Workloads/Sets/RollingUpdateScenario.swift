@@ -2,13 +2,13 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// A story about one StatefulSet or DaemonSet, which keeps one unused revision.
+/// A scenario for one StatefulSet or DaemonSet with a revision history limit of 1.
 protocol RollingUpdateScenario: WorkloadScenario {
   static var key: ObjectKey { get }
 }
 
 extension RollingUpdateScenario {
-  /// Creates the set with the image `app:v1` and these further members of its spec.
+  /// Creates the set with the image `app:v1` and these additional spec fields.
   static func create(_ fields: JSONValue) -> UserAction {
     var spec = fields.object ?? JSONObject()
     spec["selector"] = ["matchLabels": ["app": .string(key.name)]]
@@ -32,7 +32,7 @@ extension RollingUpdateScenario {
     .wait(until: "\(count) pods are ready") { $0.objects(.pod).count(where: \.isServing) >= count }
   }
 
-  /// Rolls a broken template out until it has a pod, and then a good one.
+  /// Rolls out a broken template until it has a pod, and then a working one.
   static func rollOutBrokenTemplate(thenRollTo image: String) -> [UserAction] {
     let wait = UserAction.wait(until: "a pod is broken") { view in
       view.objects(.pod).contains { $0.firstImage == "broken" }
@@ -44,7 +44,8 @@ extension RollingUpdateScenario {
     [Milestone("a broken pod is deleted") { $0.isDeletion && $0.old?.firstImage == "broken" }]
   }
 
-  /// Says which of the status' counters are not at `count`, and whether the history is too long.
+  /// Reports the status counters that differ from `count`, and a wrong number of
+  /// ControllerRevisions.
   func differences(of counters: [String], from count: Int, in view: ClusterView) -> [String] {
     guard let set = view[Self.key], let status = set.json["status"],
       status["observedGeneration"]?.int64 == set.meta.generation
@@ -60,7 +61,7 @@ extension StoredObject {
 }
 
 extension ObservedRevision {
-  /// The pod that its own controller deleted in this revision, as it was before.
+  /// The previous state of the pod that its controller deleted in this revision.
   var podDeletedByController: StoredObject? {
     guard changes.contains(where: { $0.created?.json["reason"] == "SuccessfulDelete" }) else {
       return nil

@@ -4,7 +4,8 @@ import Objects
 import ReconcilerKit
 import Reconcilers
 
-/// A StatefulSet grows, is updated behind a partition, recovers from a broken template and shrinks.
+/// A StatefulSet scales up, is updated with a partition, recovers from a broken template and scales
+/// down.
 struct StatefulSetScenario: RollingUpdateScenario {
   static let name = "statefulset"
   static let key = ObjectKey(.statefulSet, namespace: "default", name: "db")
@@ -61,7 +62,7 @@ struct StatefulSetScenario: RollingUpdateScenario {
       initialActions + Self.rollOutBrokenTemplate(thenRollTo: lastImage) + [
         .edit(Self.key) { $0["replicas"] = .number(last) }
       ]
-    // Pods come and go one after the other, which takes long where controllers keep being killed.
+    // Pods are created and deleted one at a time, which is slow if controllers keep being killed.
     plan.convergenceTimeout = .seconds(600)
   }
 

@@ -2,8 +2,8 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Checks that no volume has two claims, that pods run where their data is, and that no data is
-/// deleted while anybody wants it.
+/// Checks that no volume is bound to two claims, that pods run on the node with their data, and
+/// that no data is deleted while it is claimed or retained.
 struct StorageChecker: HistoryChecker {
   static let name = "storage"
   /// The volumes whose policy was Retain when they were last seen.

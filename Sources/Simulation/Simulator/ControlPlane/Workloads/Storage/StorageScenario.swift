@@ -4,8 +4,8 @@ import Objects
 import ReconcilerKit
 import Reconcilers
 
-/// Three claims compete for two volumes of the user's. Beside them local volumes are made: one
-/// stays and grows, one is deleted while in use, and ephemeral ones come and go with their pods.
+/// Three claims compete for two user-created volumes. Local volumes are also provisioned: one is
+/// expanded, one is deleted while in use, and ephemeral ones follow their pods.
 struct StorageScenario: WorkloadScenario {
   static let name = "storage"
   static let plantedBugs: [PlantedBug] = [.volumeBoundTwice]
@@ -20,7 +20,7 @@ struct StorageScenario: WorkloadScenario {
     Milestone("a volume grows") { $0.new?.json["spec"]?["capacity"]?["storage"] == "2Gi" },
   ]
   private(set) var actions: [UserAction] = []
-  /// The data of the claim that is deleted must stay on its node.
+  /// Whether the data of the deleted claim must stay on its node.
   private let retains: Bool
 
   init(random: inout PRNG, plan: inout ControlPlan) {
@@ -105,7 +105,7 @@ struct StorageScenario: WorkloadScenario {
     return ["spec": .object(spec)]
   }
 
-  /// The volume has a class of its own, so that no claim takes it before the default class exists.
+  /// The volume has its own class, so that no claim binds it before the default class exists.
   private static func createVolume(_ name: String) -> UserAction {
     let spec: JSONValue = [
       "accessModes": ["ReadWriteOnce"], "capacity": ["storage": "1Gi"],
