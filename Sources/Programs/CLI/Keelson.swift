@@ -18,7 +18,8 @@ public enum Keelson {
       return KeelsonPlugin.run()
     }
     if isDaemon(arguments) { OOMScore.protectDaemon() }
-    // A query takes microseconds, and would otherwise wait milliseconds for a busy pod.
+    // A DNS query takes microseconds, and would otherwise wait milliseconds for CPU time behind a
+    // busy pod.
     if arguments.first == Command.dns.name { CPUPriority.preferLowLatency() }
     var arguments = withCommandFirst(arguments)
     do {
@@ -62,7 +63,8 @@ public enum Keelson {
       rest = rest.dropFirst(word.contains(byte: "=") ? 1 : 2)
     }
     guard !rest.isEmpty else { return arguments }
-    // Directly after the command's name, because later arguments may belong to another program.
+    // Insert them directly after the command's name, because later arguments may belong to another
+    // program.
     let depth = max(1, commands.resolve(rest).count)
     return Array(rest.prefix(depth)) + arguments[..<rest.startIndex] + rest.dropFirst(depth)
   }

@@ -1,14 +1,15 @@
 import Objects
 
-/// Names a resource that `keelson top` counts. CPU is in millicores, memory and storage in bytes.
+/// A resource that `keelson top` reports. CPU is in millicores, and memory and storage are in
+/// bytes.
 public enum TopResource: String, CaseIterable, Sendable {
   case cpu
   case memory
   case pods
-  /// This is ephemeral storage: the disk that holds a node's folder.
+  /// Ephemeral storage: the disk that holds a node's data directory.
   case storage
 
-  /// JSON names each resource with its unit.
+  /// The resource's name in JSON output, which includes its unit.
   var jsonName: String {
     switch self {
     case .cpu: "cpuMillicores"
@@ -27,7 +28,7 @@ public enum TopResource: String, CaseIterable, Sendable {
     }
   }
 
-  /// Words an amount for a table, as `250m` or `1.5Gi`. An unknown one is a dash.
+  /// Formats an amount for a table, such as `250m` or `1.5Gi`. An unknown amount is a dash.
   func text(_ amount: Int64?) -> String {
     guard let amount else { return "-" }
     switch self {
@@ -48,6 +49,6 @@ public enum TopResource: String, CaseIterable, Sendable {
 }
 
 extension Sequence<Int64> {
-  /// A sum that does not fit stays at the largest number: a pod may request any amount.
+  /// The sum, saturating on overflow, because a pod may request any amount.
   var sum: Int64 { Int64(clamping: reduce(Int128(0)) { $0 + Int128($1) }) }
 }

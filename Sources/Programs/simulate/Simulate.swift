@@ -2,8 +2,8 @@ import Base
 import Linux
 import Simulator
 
-/// `keelson simulate` as a program of its own. It is for builds with planted mistakes, which then
-/// need not compile the servers and the other shells.
+/// `keelson simulate` as a separate program. Builds with injected bugs use it, so that they need
+/// not compile the servers and the other I/O code.
 @main
 enum Simulate {
   static func main() {
@@ -20,7 +20,7 @@ enum Simulate {
   }
 
   private static func write(_ line: String, to stream: StandardStream) {
-    // If nobody reads this, the exit code still reports the result.
+    // If the output is closed, the exit code still reports the result.
     try? stream.write(Bytes(line + "\n"))
   }
 }

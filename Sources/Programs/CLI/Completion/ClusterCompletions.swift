@@ -6,22 +6,22 @@ import ImageStoreCore
 import StoreClient
 import StoreCommands
 
-/// Names that only the cluster knows: those of objects, keys and images.
+/// Completions that are read from the cluster: the names of objects, keys and images.
 struct ClusterCompletions: Sendable {
   private let source: Source
-  /// This part of the word stands before the name, such as `pod/`.
+  /// The part of the word that precedes the name, such as `pod/`.
   private let wordPrefix: String
   private let typed: String
-  /// The line's own flags say which cluster is meant.
+  /// The flags on the command line, which select the cluster.
   private let flags: [String: String]
 
   enum Source: Sendable {
-    /// The names are the rest of the store's keys behind this prefix, up to the next slash.
+    /// The names are the parts of the store's keys after this prefix, up to the next slash.
     case keys(below: String)
     case images
   }
 
-  /// Nobody reads a longer list. A further letter brings the next ones.
+  /// The limit on completions. Typing another letter narrows the list.
   private static let namesMax = 500
 
   init(_ source: Source, wordPrefix: String = "", typed: String, _ arguments: PartialArguments) {
@@ -31,7 +31,7 @@ struct ClusterCompletions: Sendable {
     flags = arguments.values
   }
 
-  /// Returns the whole words. A cluster that does not answer within a second has none.
+  /// Returns the completed words, or none if the cluster does not respond within a second.
   func read() -> [String] {
     do {
       switch source {
@@ -43,7 +43,7 @@ struct ClusterCompletions: Sendable {
         }
       }
     } catch {
-      // A complaint would land in the middle of the user's line.
+      // An error message would be printed in the middle of the user's command line.
       return []
     }
   }
@@ -58,7 +58,7 @@ struct ClusterCompletions: Sendable {
     return try ImageDirectory(cluster.images).catalog().images.flatMap(\.tags).sorted()
   }
 
-  /// Reads one key of each name, so that a folder of a million keys costs no more than one key.
+  /// Reads one key for each name, so that a directory of a million keys costs no more than one key.
   private func names(below prefix: Bytes, _ client: StoreClient) async throws -> [String] {
     let keyPrefix = prefix.array + Array(typed.utf8)
     var request = RangeRequest(
@@ -72,7 +72,8 @@ struct ClusterCompletions: Sendable {
       let slash = key.dropFirst(max(keyPrefix.count, 1)).firstIndex(of: UInt8(ascii: "/"))
       let name = key[prefix.count..<(slash.map { $0 + 1 } ?? key.count)]
       request.key = Bytes(prefix.array + name + [slash == nil ? 0 : 0xFF])
-      // A terminal is not to be shown control characters, and a line cannot hold them.
+      // Skip names with control characters, which are unsafe for a terminal and cannot be on a
+      // line.
       guard let text = String(validating: name, as: UTF8.self),
         text.unicodeScalars.allSatisfy(GoText.isPrintable)
       else { continue }

@@ -19,9 +19,9 @@ extension Command {
     }
   }
 
-  /// The scripts call this with the words of the line, of which the last is being typed. It prints
-  /// one candidate in each line, with a tab before its explanation. The exit code 3 leaves the word
-  /// to the shell, as the name of a file.
+  /// The completion scripts call this command with the words of the line, the last of which is
+  /// incomplete. It prints one candidate on each line, with a tab before its description. Exit code
+  /// 3 tells the shell to complete a file name.
   static let complete: Command = Command("__complete", summary: "") {
     FlagSet(command: "keelson __complete")
   } run: { _, words in

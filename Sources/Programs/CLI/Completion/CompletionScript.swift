@@ -1,5 +1,5 @@
-/// The script that makes a shell ask `keelson __complete`. It knows no command itself, so it never
-/// falls behind the program. A candidate that ends with a slash gets no space behind it.
+/// A shell script that gets completions from `keelson __complete`. It contains no command names, so
+/// it cannot become outdated. No space is added after a candidate that ends with a slash.
 enum CompletionScript: String, CaseIterable {
   case bash
   case zsh

@@ -1,12 +1,12 @@
 import Base
 
-/// The arguments of a command line that is not finished. Mistakes in them are passed over.
+/// The arguments of an incomplete command line. Errors in them are ignored.
 struct PartialArguments {
   let flags: [FlagSet.Flag]
   private(set) var operands: [String] = []
-  /// Holds the last value of each flag, by the flag's name.
+  /// The last value of each flag, by flag name.
   private(set) var values: [String: String] = [:]
-  /// The last argument is this flag, which still lacks its value.
+  /// The flag in the last argument, if it still needs a value.
   private(set) var pendingFlag: FlagSet.Flag?
 
   init(_ arguments: ArraySlice<String>, _ declared: FlagSet) {

@@ -3,9 +3,9 @@ import CommandKit
 import Manual
 import Objects
 
-/// Says what may stand in the place of the word that a user is typing.
+/// The possible completions of the word that a user is typing.
 enum WordCompletion {
-  /// Those of the candidates that begin like the word.
+  /// The candidates, to be filtered by the typed prefix.
   case candidates([Candidate])
   case cluster(ClusterCompletions)
   case file
@@ -17,7 +17,7 @@ enum WordCompletion {
     var line: String { explanation.isEmpty ? word : "\(word)\t\(explanation)" }
   }
 
-  /// These flags take one of a few words, in every command that has them.
+  /// The allowed values of enumerated flags, which are the same in every command.
   private static let choices = [
     "cascade": ["background", "foreground", "orphan"],
     "log-level": ["debug", "info", "warn", "error"],
@@ -29,7 +29,7 @@ enum WordCompletion {
     "write-out": ["simple", "json", "fields", "table", "protobuf"],
   ]
 
-  /// Follows the earlier words, without the program's name, through the commands.
+  /// Determines the completion from the preceding words, excluding the program name.
   init(after words: ArraySlice<String>, typed: String, in table: CommandTable) {
     guard let first = words.first else {
       let help = Candidate(word: "help", explanation: Help.summary)

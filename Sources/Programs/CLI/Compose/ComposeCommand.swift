@@ -140,7 +140,8 @@ extension Command {
       + command.dropFirst(command.first == "--" ? 1 : 0)
   }
 
-  /// Docker's users write the project's flags before the verb, where `-f` always names a file.
+  /// Moves the subcommand to the front. Docker users write the project's flags before it, where
+  /// `-f` always means a file.
   private static func withVerbFirst(_ arguments: [String]) -> [String] {
     var rest = arguments[...]
     var flags: [String] = []

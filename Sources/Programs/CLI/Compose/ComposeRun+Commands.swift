@@ -114,7 +114,8 @@ extension ComposeRun {
     }
   }
 
-  /// Returns the service's running containers, or the one that `--index` selects. Throws for none.
+  /// Returns the service's running containers, or the one that `--index` selects. Throws if there
+  /// are none.
   func running(_ service: String, by access: ProjectClient) async throws -> [Container] {
     let all = try await access.workloads([ObjectName.label(service)]).flatMap(\.containers).filter {
       $0.isRunning && !$0.isTerminating

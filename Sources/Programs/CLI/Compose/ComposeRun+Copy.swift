@@ -75,7 +75,7 @@ extension ComposeRun {
   }
 }
 
-/// A file without a name, which local and remote commands write and read.
+/// An unnamed temporary file that local and remote commands write and read.
 private final class TemporaryArchive: Sendable {
   private let file: FileDescriptor
 

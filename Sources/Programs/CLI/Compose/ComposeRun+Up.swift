@@ -133,8 +133,8 @@ extension ComposeRun {
     return limit
   }
 
-  /// Follows the logs until all containers have ended. An interrupt, or the exit of a decisive
-  /// service, stops the services and ends the program.
+  /// Follows the logs until all containers have exited. An interrupt, or the exit of a service in
+  /// `abortServices`, stops the services and exits the program.
   private func attach(
     to services: [String], untilExitOf abortServices: [String], by access: ProjectClient
   ) async throws {
@@ -143,7 +143,7 @@ extension ComposeRun {
       try await logs.follow(untilExitOf: abortServices)
     }
     _ = try SignalSource([.interrupt, .terminate], loop: loop) { _ in
-      // A second signal does not wait for the containers' end.
+      // A second signal exits without waiting for the containers to stop.
       if logTask.isCancelled { Machine.exit(Self.interruptedCode) }
       logTask.cancel()
     }

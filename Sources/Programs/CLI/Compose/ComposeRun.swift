@@ -9,7 +9,8 @@ import KubeClient
 import KubeClientCore
 import Linux
 
-/// Gives one verb of `keelson compose` its files, its cluster and the terminal.
+/// One invocation of a `keelson compose` subcommand, with access to its files, its cluster and the
+/// terminal.
 struct ComposeRun: Sendable {
   let values: FlagValues
   let loop: EventLoop
@@ -138,7 +139,7 @@ struct ComposeRun: Sendable {
     return access
   }
 
-  /// Refuses the name of a stack, whose objects and volumes have the same labels as a project's.
+  /// Rejects the name of a stack, whose objects and volumes have the same labels as a project's.
   func writeAccess(to name: String) async throws -> ProjectClient {
     let access = try await access(to: name)
     let address = ObjectAddress("v1", "Namespace", name: access.name)
@@ -152,7 +153,7 @@ struct ComposeRun: Sendable {
     return access
   }
 
-  /// Prints all findings, and fails if one is a refusal.
+  /// Prints all findings, and throws if one is an error.
   func report(_ findings: [ComposeFinding]) throws {
     for finding in findings where !finding.isError { printError("warning: \(finding)") }
     let errors = findings.filter(\.isError)

@@ -4,9 +4,10 @@ import DockerCore
 import Linux
 
 extension ProjectLoader {
-  /// Returns a loader for this process' folder and variables. The file `-` is the standard input.
+  /// Returns a loader for this process's working directory and environment. The file `-` is
+  /// standard input.
   static func forCurrentProcess() throws -> ProjectLoader {
-    // The loader reads a file twice, and the input comes only once.
+    // The loader reads a file twice, but standard input can be read only once.
     var input: Bytes?
     return ProjectLoader(directory: try resolvedDirectory("."), environment: environmentVariables())
     {
@@ -14,7 +15,7 @@ extension ProjectLoader {
         input = try input ?? ManifestFiles.standardInput()
         return input
       }
-      // A folder named .env is Python's, and holds no variables.
+      // A directory named .env is a Python virtual environment, not a file with variables.
       guard Files.exists($0), try Files.status($0).kind != .directory else { return nil }
       return try Files.read($0)
     }

@@ -28,7 +28,7 @@ extension Command {
   }
 }
 
-/// Gives a demonstration this host's cluster, an image, the terminal and its signals.
+/// Runs a demo on this host's cluster: it provides the image and the output, and handles signals.
 private struct DemoRun: Sendable {
   let values: FlagValues
   let loop: EventLoop
@@ -40,7 +40,7 @@ private struct DemoRun: Sendable {
     let session = try await makeSession(for: demonstration)
     let task = Task(executorPreference: loop) { try await demonstration.run(on: session) }
     _ = try SignalSource([.interrupt, .terminate, .hangUp], loop: loop) { _ in
-      // A second signal does not wait for the cleaning up.
+      // A second signal exits without waiting for the cleanup.
       if task.isCancelled { Machine.exit(Self.interruptedCode) }
       task.cancel()
     }

@@ -2,13 +2,13 @@ public import JSON
 import KubeClientCore
 import Objects
 
-/// Holds the nodes that a demonstration uses. They are this host's, since only it has the image.
+/// The nodes that a demo uses. They are on this host, because only this host has the image.
 public struct DemoNodes: Sendable {
   let objects: [JSONValue]
-  /// If this is false, the pods are processes and need no image.
+  /// Whether the nodes run containers. If false, the pods are processes and need no image.
   public let runContainers: Bool
 
-  /// This image has to hold busybox.
+  /// The demo image, which must contain busybox.
   public static let image = "keelson-demo-busybox:1"
 
   /// Selects from the cluster's Nodes. Fails if no node on this host is schedulable.
@@ -27,7 +27,7 @@ public struct DemoNodes: Sendable {
     }
   }
 
-  /// This affinity keeps a pod on these nodes.
+  /// The affinity that restricts a pod to these nodes.
   var affinity: JSONValue {
     let terms = objects.map { node -> JSONValue in
       ["matchFields": [["key": "metadata.name", "operator": "In", "values": [.string(node.name)]]]]

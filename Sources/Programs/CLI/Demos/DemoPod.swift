@@ -2,7 +2,7 @@ import JSON
 import KubeClientCore
 import Objects
 
-/// Reads a pod of one container, as a watch has brought it.
+/// Accessors for a single-container pod from a watch.
 struct DemoPod {
   private let json: JSONValue
   private let summary: PodSummary
@@ -21,7 +21,7 @@ struct DemoPod {
   var restartCount: Int64 { container?["restartCount"]?.int64 ?? 0 }
   var previousExitCode: Int64? { container?["lastState"]?["terminated"]?["exitCode"]?.int64 }
 
-  /// This is the scheduler's message while the pod fits on no node.
+  /// The scheduler's message while the pod fits on no node.
   var unschedulableMessage: String? {
     json.condition("PodScheduled", is: "False")?["message"]?.string
   }
@@ -46,7 +46,7 @@ struct DemoPod {
 }
 
 extension [DemoPod] {
-  /// Counts the pods of each node, as in `2 on n1, 1 on n2`.
+  /// The number of pods on each node, as in `2 on n1, 1 on n2`.
   var placement: String {
     Dictionary(grouping: self, by: \.node).sorted { $0.key < $1.key }
       .map { "\($1.count) on \($0)" }.joined(separator: ", ")

@@ -6,12 +6,13 @@ import KubeClientCore
 import Objects
 import Transport
 
-/// Each wait is a watch. `expectation` names what is waited for, for the message of a failure.
+/// Waits that are implemented as watches. `expectation` describes the awaited state for the timeout
+/// message.
 extension DemoSession {
   private static let timeoutSeconds = 45
 
-  /// Returns the pods of an app once they meet the condition. `action` runs when the watch stands,
-  /// so the condition sees every state that follows from it.
+  /// Returns the pods of an app once they meet the condition. `action` runs after the watch is
+  /// established, so the condition sees every resulting state.
   @discardableResult
   func watchPods(
     of app: String, for expectation: String, after action: () async throws -> Void = {},
@@ -50,7 +51,7 @@ extension DemoSession {
       target(kind, name), for: "the deletion of \(kind.name) \(name)", until: \.isEmpty)
   }
 
-  /// Waits for a pod's end, and returns the lines of its log. Fails if the pod does.
+  /// Waits for a pod to terminate, and returns the lines of its log. Throws if the pod failed.
   func output(of name: String) async throws -> [String] {
     let pod = try await watch(.pod, name, for: "pod \(name) to complete") { DemoPod($0).isTerminal }
     let response = try await client.send("GET", "\(path(of: .pod))/\(name)/log")
@@ -63,7 +64,7 @@ extension DemoSession {
     return response.body.text.split(byte: "\n").map(String.init)
   }
 
-  /// Waits for a pod's end, and tells what it wrote. Fails if that is not the expected line.
+  /// Waits for a pod to terminate, and prints its output. Throws if that is not the expected line.
   func expectOutput(_ expected: String, of name: String) async throws {
     let text = try await output(of: name).joined(separator: " ")
     try observe("\(name) wrote \"\(text)\"", expecting: "\"\(expected)\"", text == expected)
@@ -91,7 +92,7 @@ extension DemoSession {
     throw DemoFailure(([message] + (try await diagnostics())).joined(separator: "\n  "))
   }
 
-  /// Returns a line for each pod that is not well, and for the last warnings in the namespace.
+  /// Returns a line for each unhealthy pod, and for the last warnings in the namespace.
   private func diagnostics() async throws -> [String] {
     let pods = try await client.list(path(of: .pod)).map(DemoPod.init)
     let warnings = try await client.list(path(of: .event)).filter { $0["type"] == "Warning" }

@@ -4,11 +4,11 @@ public import KubeClient
 import Linux
 import Objects
 
-/// Gives one run of a demonstration a namespace of its own, and tells what happens in it.
+/// One run of a demo. It creates a dedicated namespace, and prints the steps and observations.
 public struct DemoSession: Sendable {
   let client: APIClient
   let nodes: DemoNodes
-  /// The run's PriorityClass has this name too.
+  /// The namespace name, which is also the name of the run's PriorityClass.
   let namespace: String
   private let demonstration: String
   private let output: @Sendable (String) -> Void
@@ -36,7 +36,7 @@ public struct DemoSession: Sendable {
       "apiVersion": "v1", "kind": "Namespace", "name": .string(namespace),
       "uid": created["metadata"]?["uid"] ?? "",
     ]
-    // The demo's pods displace nobody, and give way to every other pod.
+    // The demo's pods preempt no other pods, and can be preempted by all of them.
     let priority: JSONValue = [
       "metadata": ["labels": labels, "ownerReferences": [owner]], "value": -1_000_000_000,
       "preemptionPolicy": "Never",
@@ -57,27 +57,27 @@ public struct DemoSession: Sendable {
     observe("the namespace was deleted")
   }
 
-  // MARK: - Telling
+  // MARK: - Output
 
-  /// Announces a step, with the arguments that make kubectl do the same.
+  /// Prints a step, with the equivalent kubectl commands.
   func announce(_ sentence: String, _ commands: String..., program: String = "kubectl") {
     output("\n" + sentence)
     for command in commands { output("  $ \(program) \(command)") }
   }
 
-  /// Tells something that was observed, with the time since the run began.
+  /// Prints an observation, with the time since the run started.
   func observe(_ observation: String) {
     let tenths = (Machine.now() - startTime).milliseconds / 100
     output("\(tenths < 100 ? "   " : "  ")\(tenths / 10).\(tenths % 10) s  \(observation)")
   }
 
-  /// Tells an observation, or fails with it where it is not the expected one.
+  /// Prints an observation, or throws if it is not the expected one.
   func observe(_ observation: String, expecting expectation: String, _ isMet: Bool) throws {
     guard isMet else { throw DemoFailure("expected \(expectation), but \(observation)") }
     observe(observation)
   }
 
-  // MARK: - Acting
+  // MARK: - API requests
 
   @discardableResult
   func create(_ kind: Kind, _ name: String, _ fields: JSONValue) async throws -> JSONValue {

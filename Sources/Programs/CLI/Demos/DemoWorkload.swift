@@ -3,19 +3,19 @@ import Objects
 
 /// Describes pods whose one container runs a shell script.
 struct DemoWorkload {
-  /// This names the object that is made of it, and is its pods' label `app`.
+  /// The name of the created object, and the value of its pods' `app` label.
   let name: String
   var script = DemoWorkload.idleScript
   var cpuMillicores: Int64 = 1
-  /// These are further fields of the container.
+  /// Additional fields of the container.
   var container = JSONObject()
-  /// These are further fields of the pod's spec.
+  /// Additional fields of the pod's spec.
   var spec = JSONObject()
 
-  /// This script does nothing, and ends at once when its pod is deleted.
+  /// A script that does nothing, and exits immediately when its pod is deleted.
   static let idleScript = "trap 'exit 0' TERM; while :; do sleep 3600 & wait $!; done"
 
-  /// Mounts a volume, whose source is given as the pod's spec has it.
+  /// Mounts a volume, whose source has the same form as in a pod spec.
   mutating func mount(_ sourceKind: String, _ source: JSONValue, at path: String) {
     spec["volumes"] = [["name": "files", sourceKind: source]]
     container["volumeMounts"] = [["name": "files", "mountPath": .string(path)]]
@@ -43,7 +43,7 @@ extension DemoSession {
     "create deployment \(workload.name) --replicas=\(replicas) \(program(of: workload))"
   }
 
-  /// Returns kubectl's arguments for the image and the script, in which `sleep` stands for idling.
+  /// Returns kubectl's arguments for the image and the script, with the idle loop shown as `sleep`.
   func program(of workload: DemoWorkload) -> String {
     guard workload.script.hasSuffix(DemoWorkload.idleScript) else {
       return "--image=\(image) -- sh -c '\(workload.script)'"

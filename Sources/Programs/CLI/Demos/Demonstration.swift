@@ -1,8 +1,9 @@
-/// Shows one of the features that Kubernetes lists for itself, on a living cluster.
+/// A demo of one Kubernetes feature on a running cluster.
 public struct Demonstration: Sendable {
   public let name: String
   public let summary: String
-  /// Pods that are processes have neither volumes nor addresses of their own.
+  /// Whether the demo needs containers. Pods that run as processes have no volumes or IPs of their
+  /// own.
   public internal(set) var needsContainers = false
   let script: @Sendable (DemoSession) async throws -> Void
 
@@ -11,15 +12,15 @@ public struct Demonstration: Sendable {
     .undo, .limits,
   ]
 
-  /// Throws where the cluster does not do what is told, and when the task is cancelled. Close the
-  /// stage afterwards in either case.
+  /// Runs the demo. Throws if the cluster does not behave as described, or if the task is
+  /// cancelled. Close the session afterwards in either case.
   public func run(on session: DemoSession) async throws {
     try await session.open()
     try await script(session)
   }
 }
 
-/// Says what a demonstration expected, and what it found instead.
+/// A demo failure, which describes the expected and the actual result.
 struct DemoFailure: Error, CustomStringConvertible {
   let description: String
 

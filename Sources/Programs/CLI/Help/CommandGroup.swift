@@ -43,7 +43,7 @@ struct CommandGroup {
     .builder,
   ]
 
-  /// What to run instead of a command that users know from kubectl, Docker, k3s or etcdctl.
+  /// The commands to suggest in place of ones that users know from kubectl, Docker, k3s or etcdctl.
   static var substitutes: [String: String] {
     let kubectl = """
       annotate attach auth autoscale cordon cp create debug drain edit \

@@ -8,7 +8,7 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Finds the last change by a user before an object began to fail, for `keelson why`.
+/// Finds the last change by a user before an object started to fail, for `keelson why`.
 struct LastChange {
   let access: ObjectAccess
   let client: APIClient
@@ -29,7 +29,7 @@ struct LastChange {
     } else if object.objectKey?.kind == .service {
       related += try await workloads(behind: object)
     } else if !object.meta.namespace.isEmpty, object.json["spec"]?["template"] != nil {
-      // Admission may be refusing its pods.
+      // Admission may be rejecting its pods.
       related += [Kind.resourceQuota, .limitRange].map {
         ObjectKey($0, namespace: object.meta.namespace, name: "")
       }

@@ -32,8 +32,8 @@ struct UndoClient {
     return plan
   }
 
-  /// Refuses a plan that has conflicts, or a write that the user may not make. Returns the updates
-  /// and deletions that admission rejects in a dry run.
+  /// Throws if the plan has conflicts, or a write that the user is not authorized for. Returns the
+  /// updates and deletions that admission rejects in a dry run.
   func check(_ plan: UndoPlan) async throws -> [String] {
     if !options.isForced, let conflict = plan.conflicts.first {
       throw CommandError(
@@ -58,7 +58,7 @@ struct UndoClient {
     return rejections
   }
 
-  /// Returns what was not undone.
+  /// Performs the undo, and returns a message for each change that was not reverted.
   func perform(_ approved: UndoPlan) async throws -> [String] {
     var run = UndoRun(approved: approved, options: options, now: Machine.now())
     var (event, logged) = (UndoRun.Event.planned(approved), Set<String>())

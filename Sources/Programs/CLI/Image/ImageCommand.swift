@@ -132,9 +132,9 @@ extension Command {
   }
 }
 
-/// The flags, folders and exit codes that all verbs of `keelson image` share.
+/// The flags, directories and exit codes that all subcommands of `keelson image` share.
 private enum ImageVerb {
-  /// The command line lacks something, and is answered with the usage.
+  /// The command line is incomplete, so the usage is printed.
   struct UsageError: Error {}
 
   static func flags(_ name: String, operands: String) -> FlagSet {
@@ -162,8 +162,8 @@ private enum ImageVerb {
   }
 }
 
-/// A file, or standard output. The file is opened for the first bytes, so that a mistyped name of
-/// an image does not empty it.
+/// A file, or standard output. The file is opened on the first write, so that a mistyped image name
+/// does not truncate it.
 private final class ArchiveOutput {
   private let path: String?
   private var file: FileDescriptor?

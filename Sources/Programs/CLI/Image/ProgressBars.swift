@@ -4,7 +4,7 @@ import ImageStore
 import ImageStoreCore
 import Linux
 
-/// Draws a bar for each layer that is under way and one for the whole image, where standard error
+/// Draws a progress bar for each layer in progress and one for the entire image, if standard error
 /// is a terminal.
 struct ProgressBars: Sendable {
   private let drawn = Guarded((lineCount: 0, next: Machine.now()))
@@ -17,7 +17,7 @@ struct ProgressBars: Sendable {
     guard isShown else { return }
     drawn.with { drawn in
       guard Machine.now() >= drawn.next || layers.allSatisfy(\.isUnpacked) else { return }
-      // A line that wrapped would spoil the count of lines to go back.
+      // Truncate lines, because a wrapped line would break the count of lines to erase.
       let columns = StandardStream.error.terminalColumns ?? 80
       let lines = Self.lines(layers).map { $0.prefix(columns - 1) }
       let erasure = String(repeating: "\u{1B}[A", count: drawn.lineCount) + "\u{1B}[J"

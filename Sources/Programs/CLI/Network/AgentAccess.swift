@@ -10,15 +10,15 @@ import NodeNetworkCore
 import Objects
 import Transport
 
-/// Reaches the ports of nodes' agents, with the certificate that API servers show there.
+/// Sends requests to node agents, with the client certificate that API servers use.
 struct AgentAccess: Sendable {
   let values: FlagValues
-  /// This is the folder of the cluster whose store the command speaks to, if that is known.
+  /// The directory of the cluster whose store the command uses, if it is known.
   let directory: String?
   let nodes: [StoredObject]
   let loop: EventLoop
 
-  /// An agent takes some seconds over a name whose server is silent.
+  /// An agent needs several seconds to resolve a name if the DNS server does not respond.
   private static let timeout = Duration.seconds(10)
 
   static func declareFlags(_ flags: inout FlagSet) {

@@ -38,7 +38,8 @@ extension Command {
   }
 }
 
-/// Reads the cluster's objects, asks agents what the walk wants to know, and prints its lines.
+/// Runs `keelson net check`: reads the cluster's objects, sends the required probes to agents, and
+/// prints the results.
 private struct NetworkCheckRun {
   let access: ObjectAccess
   let values: FlagValues
@@ -46,7 +47,7 @@ private struct NetworkCheckRun {
 
   private static let stageColumns = 9
 
-  /// Returns 1 where the connection does not get through.
+  /// Returns 1 if the connection fails.
   func run() async throws -> Int32 {
     let request = try parseRequest()
     var objects: [Kind: [StoredObject]] = [:]

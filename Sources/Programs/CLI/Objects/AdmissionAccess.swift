@@ -8,11 +8,11 @@ import ReconcilerRuntime
 import Registry
 import Transport
 
-/// Reaches an API server for the writes of a command that a webhook has to see. Nothing is read or
-/// dialled before there is such a write.
+/// Sends a command's writes to an API server if an admission webhook must check them. It reads and
+/// connects to nothing until there is such a write.
 struct AdmissionAccess: AdmissionClient {
   let values: FlagValues
-  /// This is the folder of the cluster whose store the command speaks to, if that is known.
+  /// The directory of the cluster whose store the command uses, if it is known.
   let directory: String?
   let loop: EventLoop
 

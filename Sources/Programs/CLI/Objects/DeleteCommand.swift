@@ -42,7 +42,7 @@ extension Command {
   }
 }
 
-/// Deletes objects and waits until they are gone.
+/// Deletes objects and waits until they no longer exist.
 struct ObjectDeletion {
   private let access: ObjectAccess
   private let values: FlagValues
@@ -79,12 +79,12 @@ struct ObjectDeletion {
       throw ObjectFailure(
         "error: --force and --grace-period greater than 0 cannot be specified together")
     }
-    // Without --force nobody's data is put at risk by a 0.
+    // Without --force, a grace period of 0 must not put data at risk.
     if grace == 0, !isForced { grace = 1 }
     options = DeleteOptions(gracePeriodSeconds: grace < 0 ? nil : grace, propagation: propagation)
   }
 
-  /// 1 where an object was not found.
+  /// Returns 1 if an object was not found.
   func run() async throws -> Int32 {
     let keys = try await targets()
     if isForced {
@@ -116,7 +116,7 @@ struct ObjectDeletion {
     return code
   }
 
-  // MARK: - What is to be deleted
+  // MARK: - Selecting the objects
 
   private func targets() async throws -> [ObjectKey] {
     let namespace = values.text("namespace")
@@ -150,7 +150,7 @@ struct ObjectDeletion {
 
   // MARK: - Deleting
 
-  /// What was deleted, as it was before; nil where there is no such object.
+  /// Returns the object as it was before the deletion, or nil if it does not exist.
   private func delete(_ key: ObjectKey) async throws -> StoredObject? {
     for _ in 0..<Self.attemptsMax {
       let namespace = key.namespace.isEmpty ? [] : [ObjectKey(.namespace, name: key.namespace)]
@@ -162,7 +162,7 @@ struct ObjectDeletion {
       guard let transaction = try await transaction(for: Step([.delete(object, options)]), in: view)
       else { continue }
       for warning in transaction.warnings { printError("Warning: \(warning)") }
-      // It is on its way out already.
+      // The object is already being deleted.
       if transaction.writes.isEmpty { return object }
       if try await access.commit(transaction) { return object }
     }
@@ -184,7 +184,7 @@ struct ObjectDeletion {
     }
   }
 
-  /// Returns nil if an API server was asked, and has found the step outdated.
+  /// Returns nil if the step was sent to an API server, which found it outdated.
   private func transaction(for step: Step, in view: ClusterView) async throws -> ObjectTransaction?
   {
     var context = ObjectAccess.context(for: view)
@@ -195,7 +195,7 @@ struct ObjectDeletion {
     }
   }
 
-  /// Returns when the object is gone, or another has its name.
+  /// Returns when the object is deleted, or is replaced by another with the same name.
   private func waitForDeletion(of object: StoredObject, within limit: Duration) async throws {
     guard let key = object.objectKey else { return }
     let watched = access
@@ -222,7 +222,7 @@ struct ObjectDeletion {
 }
 
 extension ObjectAccess {
-  /// Returns when the object with this uid is gone.
+  /// Returns when the object with this UID no longer exists.
   fileprivate func waitForDeletion(of key: ObjectKey, uid: String) async throws {
     let bytes = StoreKey.object(key).bytes
     let read = try await client.range(.init(key: bytes))

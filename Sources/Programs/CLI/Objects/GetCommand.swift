@@ -80,7 +80,7 @@ struct ObjectListing {
     }
   }
 
-  /// 1 where a named object does not exist.
+  /// Returns 1 if a named object does not exist.
   mutating func run() async throws -> Int32 {
     var code: Int32 = 0
     var groups: [(kind: Kind, objects: [StoredObject])] = []
@@ -135,8 +135,7 @@ struct ObjectListing {
 
   // MARK: - Printing
 
-  /// A custom object that only a webhook could convert is shown in the version that it is stored
-  /// in.
+  /// A custom object that only a webhook could convert is shown in its stored version.
   private static func displayed(_ object: StoredObject, as kind: Kind) -> StoredObject {
     guard let custom = kind.custom else { return object }
     let needsWebhook = custom.needsWebhook(from: object.json["apiVersion"]?.string)
@@ -190,7 +189,7 @@ struct ObjectListing {
         .joined(separator: "\n"))
   }
 
-  /// As the API shows it: by name, with its revision.
+  /// Returns the object as the API serves it: with sorted members and its resource version.
   private func document(_ object: StoredObject) -> JSONValue {
     var json = object.json
     var meta = json["metadata"]?.object ?? JSONObject()
@@ -225,7 +224,7 @@ struct ObjectListing {
     kind.isNamespaced && values.boolean("all-namespaces")
   }
 
-  /// `isMixed`: kinds stand below each other, and each name says its own.
+  /// With `isMixed`, several kinds are listed, so each name is prefixed with its kind.
   private func row(_ object: StoredObject, _ kind: Kind, isMixed: Bool) -> [String] {
     let table = ObjectTable(kind)
     let cells = table.cells(of: object, now: Machine.wallTime())
@@ -239,7 +238,7 @@ struct ObjectListing {
 
   // MARK: - Watching
 
-  /// Prints every change until the process is ended.
+  /// Prints every change until the process is stopped.
   private mutating func watchChanges(_ kind: Kind, after revision: Int64) async throws {
     let names = Set(named.objects.map(\.name))
     for try await batch in access.watch(kind, in: namespace(kind), after: revision) {

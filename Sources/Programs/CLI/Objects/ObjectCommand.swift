@@ -11,7 +11,7 @@ import StoreClient
 import StoreClientCore
 import StoreCommands
 
-/// Flags that the commands about objects share, and how such a command runs.
+/// The shared flags and the runner of the commands that operate on objects.
 enum ObjectCommand {
   static func flags(_ name: String, operands: String) -> FlagSet {
     var flags = FlagSet(
@@ -24,7 +24,7 @@ enum ObjectCommand {
     return flags
   }
 
-  /// Files of manifests, as `apply` and `delete` take them.
+  /// Declares the manifest file flags of `apply` and `delete`.
   static func declareFiles(_ flags: inout FlagSet) {
     flags.declare(
       "filename", letter: "f", .repeated,
@@ -38,7 +38,7 @@ enum ObjectCommand {
       help: "skip objects whose kind the cluster does not support, instead of failing")
   }
 
-  /// Parses the flags, connects and runs `body`; gives kubectl's exit code: 1 for anything wrong.
+  /// Parses the flags, connects and runs `body`. Returns 1 for any error, as kubectl does.
   static func run(
     _ flags: FlagSet, _ arguments: [String],
     _ body: @escaping @Sendable (FlagValues, ObjectAccess, EventLoop) async throws -> Int32
@@ -72,7 +72,7 @@ enum ObjectCommand {
     return 1
   }
 
-  /// Parses the flags, and runs `body` with a client of the store that they name.
+  /// Parses the flags, and runs `body` with a client for the store that they specify.
   static func connected<Value: Sendable>(
     _ flags: FlagSet, _ arguments: [String], isQuiet: Bool = false,
     _ body: @escaping @Sendable (FlagValues, ObjectAccess, EventLoop) async throws -> Value
@@ -83,7 +83,8 @@ enum ObjectCommand {
     if let notice = configuration.notice, !isQuiet { printError(notice) }
     let loop = try EventLoop()
     Signal.pipe.ignore()
-    // Other endpoints may be another cluster's, whose writes this one's webhooks must not judge.
+    // Other endpoints may belong to another cluster, whose writes this cluster's webhooks must not
+    // check.
     let directory = values.text("endpoints").isEmpty ? Files.directory(of: path) : nil
     if let directory, !isQuiet { warnIfKubeconfigIsIgnored(clusterPath: directory) }
     let admission = AdmissionAccess(values: values, directory: directory, loop: loop)
@@ -128,7 +129,7 @@ enum ObjectCommand {
     )
   }
 
-  /// Without this note, a user whose kubectl points elsewhere could change the wrong cluster.
+  /// Without this warning, a user whose kubectl points elsewhere could change the wrong cluster.
   private static func warnIfKubeconfigIsIgnored(clusterPath: String) {
     guard let configured = Machine.environmentValue("KUBECONFIG"), !configured.isEmpty,
       let local = try? Files.read(clusterPath + "/kubeconfig"),
@@ -137,8 +138,8 @@ enum ObjectCommand {
     printError("Note: this command ignores $KUBECONFIG and uses the cluster in \(clusterPath).")
   }
 
-  /// Only what concerns the connection comes from the environment: `KEELSON_NAMESPACE` must not
-  /// move a delete.
+  /// Returns the connection settings from the environment. No other flag is read from it, so that
+  /// `KEELSON_NAMESPACE` cannot redirect a delete.
   private static func settings(of flags: FlagSet) -> [String: String] {
     let environment = environmentVariables()
     var settings: [String: String] = [:]
@@ -163,7 +164,7 @@ extension FlagValues {
 }
 
 extension StoreError {
-  /// Whether a member has answered, though not as it was wished.
+  /// Whether a store member responded with an error, as opposed to not responding.
   fileprivate var isRejection: Bool {
     switch self {
     case .status(let status): status.isDefinite

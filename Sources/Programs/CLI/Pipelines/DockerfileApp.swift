@@ -101,7 +101,7 @@ struct DockerfileApp {
     return port
   }
 
-  /// Finds out before the long build whether the objects can be written.
+  /// Checks that the objects can be written, before the long build starts.
   private func checkObjects() async throws {
     if !values.isGiven("name"),
       let other = try await client.get(application.deployment.path)?.annotation(
@@ -132,10 +132,11 @@ struct DockerfileApp {
     }
   }
 
-  /// Returns once the image serves or waits to be promoted, and prints the steps of a canary.
+  /// Returns once the image is serving or is waiting for promotion, and prints the steps of a
+  /// canary.
   private func followRollout(of image: String) async throws -> StepOutcome {
     let (deployment, rollout) = (application.deployment, application.rollout)
-    // Without the add-on, the role `edit` gets a refusal here.
+    // Without the add-on, a user with the `edit` role gets a 403 here.
     let isCanary = try await client.send("GET", rollout.path).status.rawValue == 200
     let paths = [deployment.watchPath] + (isCanary ? [rollout.watchPath] : [])
     var printed: Set<String> = []

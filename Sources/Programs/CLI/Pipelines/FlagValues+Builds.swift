@@ -27,8 +27,9 @@ extension FlagValues {
     return values
   }
 
-  /// Enables the add-ons that builds need, if they are missing and the flags name the administrator
-  /// of this host's cluster. Anybody else is told what to ask for.
+  /// Enables the add-ons that builds need, if they are missing and the flags select the
+  /// administrator of this host's cluster. For other users, throws an error that describes what is
+  /// missing.
   func enableBuilds(for client: APIClient, loop: EventLoop) async throws {
     do {
       guard try await client.toolbox().program != nil else { throw BuildFailure(Toolbox.outdated) }

@@ -7,12 +7,12 @@ import JSON
 import KubeClient
 import KubeClientCore
 
-/// The releases of one namespace, as `keelson pipeline` finds, changes and shows them.
+/// Finds, updates and prints the releases of one namespace, for `keelson pipeline`.
 struct ReleaseClient {
   let client: APIClient
   let namespace: String
 
-  /// Returns the releases of the pipeline of this name, or else the one release of this name.
+  /// Returns the releases of the pipeline with this name, or otherwise the release with this name.
   func named(_ name: String) async throws -> [Release] {
     if let pipeline = try await get(name, of: Pipeline.collection) {
       return try await releases(of: Pipeline(pipeline))
@@ -23,7 +23,8 @@ struct ReleaseClient {
     return [Release(release)]
   }
 
-  /// Returns the last of `named`. A new pipeline gets time for its first look at the repository.
+  /// Returns the last release from `named`. Waits for a new pipeline to poll its repository for the
+  /// first time.
   func newest(_ name: String) async throws -> Release {
     if let release = try await named(name).last { return release }
     let address = Pipeline.collection.address(of: name, in: namespace)
@@ -67,8 +68,8 @@ struct ReleaseClient {
     return release
   }
 
-  /// Prints the stages as they go, until the release ends or waits for a person. Returns the
-  /// command's exit code.
+  /// Prints the stages as they progress, until the release finishes or needs manual action. Returns
+  /// the command's exit code.
   func follow(_ release: Release, withLogs: Bool = true) async throws -> Int32 {
     var printed: Set<String> = []
     func printOnce(_ line: String) { if printed.insert(line).inserted { printOutput(line) } }
@@ -90,7 +91,7 @@ struct ReleaseClient {
         printOutput("\n" + release.report)
         return [.failed, .superseded].contains(status.phase) ? 1 : 0
       }
-      // A stage with a Job has told by itself what it waits for.
+      // A stage with a Job has already printed its progress in the Job's log.
       let hasStageWithoutJob = status.stages.contains { $0.phase == .running && $0.job == nil }
       if hasStageWithoutJob || status.phase == .pending, let text = status.message {
         printOnce("  " + text)

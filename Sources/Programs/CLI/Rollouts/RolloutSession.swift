@@ -9,11 +9,11 @@ import KubeClientCore
 import Objects
 import Transport
 
-/// The calls of one `keelson rollout` command about one Rollout.
+/// The API requests of one `keelson rollout` command for one Rollout.
 struct RolloutSession {
   private let api: APIClient
   private let address: ObjectAddress
-  /// A status that is older than this generation of the Deployment tells of an earlier rollout.
+  /// The Deployment's generation. An older status refers to an earlier rollout.
   private let generation: Int64
 
   private static let kinds = ["deployment", "deployments", "deploy", "deployment.apps", "rollout"]
@@ -23,7 +23,7 @@ struct RolloutSession {
     advice: "check the status of the rollouts add-on with: keelson addon list rollouts"
   )
 
-  /// The operands are a name, which may follow its kind as with kubectl.
+  /// The operand is a name, optionally preceded by its kind, as with kubectl.
   init(_ values: FlagValues, loop: EventLoop) async throws {
     var parts = values.operands.flatMap { $0.split(byte: "/").map(String.init) }
     if parts.count == 2, Self.kinds.contains(parts[0]) { parts.removeFirst() }
@@ -37,7 +37,8 @@ struct RolloutSession {
     let metadata = try await api.get(deployment.path)?["metadata"]
     generation = metadata?["generation"]?.int64 ?? 0
 
-    // The kind outlives the add-on if it has objects. Not every user may read the switch.
+    // The kind outlives the add-on if it has objects. Not every user may read the ConfigMap that
+    // enables the add-on.
     let isDisabled =
       try await api.send("GET", ObjectAddress.replicaOverrideSwitch.path).status.rawValue == 404
     guard !isDisabled, let found = try await api.get(address.watchPath)?["items"]?.array else {
@@ -75,7 +76,7 @@ struct RolloutSession {
     return shown.phase == .degraded ? 1 : 0
   }
 
-  /// Hands the request to the controller, and prints the state that follows from it.
+  /// Sends the request to the controller, and prints the resulting state.
   func send(_ request: RolloutRequest) async throws -> Int32 {
     let (rollout, summary) = try await currentState()
     if let reason = request.rejectionReason(to: rollout) {
@@ -85,7 +86,7 @@ struct RolloutSession {
     do {
       show(try await currentState().summary)
     } catch {
-      // A request that is granted hours later would surprise everybody.
+      // Withdraw the request, so that it does not take effect unexpectedly hours later.
       try await write(request: .null)
       throw error
     }
@@ -96,7 +97,8 @@ struct RolloutSession {
     try await api.patch(address.path + "/status", merging: ["status": ["request": request]])
   }
 
-  /// Waits until the controller has seen all that was written so far.
+  /// Waits until the controller has observed all writes so far, and returns the Rollout and its
+  /// summary.
   private func currentState() async throws -> (rollout: JSONValue, summary: RolloutSummary) {
     let found = try await api.wait(for: address.watchPath, within: Self.responseTimeout) {
       summary(in: $0) != nil

@@ -3,7 +3,7 @@ import CommandKit
 import StoreCommands
 import StoreServer
 
-/// The verbs of `keelson store snapshot` that work on a file, and ask no member.
+/// The subcommands of `keelson store snapshot` that operate on a file, without contacting a member.
 extension Command {
   static let snapshotStatus = Command(
     "status", summary: "Verify a snapshot and show its hash, revision, key count and size.",

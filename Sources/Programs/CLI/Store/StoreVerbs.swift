@@ -7,8 +7,8 @@ import Linux
 import StoreClient
 import StoreCommands
 
-/// The verbs of the store's client as rows of `keelson store`: `lease grant` becomes a table
-/// `lease` with a row `grant`.
+/// Builds the subcommands of `keelson store` from the store client's commands: `lease grant`
+/// becomes a table `lease` with a row `grant`.
 enum StoreVerbs {
   static var rows: [Command] {
     var rows: [Command] = []
@@ -25,8 +25,8 @@ enum StoreVerbs {
     return rows + [.completion]
   }
 
-  /// The last arguments of this process, byte for byte: where one is no UTF-8, Swift has replaced
-  /// bytes of it, and a key or value would be another.
+  /// Returns the trailing arguments of this process byte for byte. Swift replaces invalid UTF-8 in
+  /// arguments, which would change a key or a value.
   static func rawArguments(_ arguments: [String]) -> [String] {
     guard arguments.contains(where: { $0.contains("\u{FFFD}") }) else { return arguments }
     return ProcessArguments.bytes.suffix(arguments.count).map { ArgumentText.text($0) }
@@ -69,7 +69,7 @@ enum StoreVerbs {
       flags: { command.flags }, run: { _, arguments in run(command, arguments) })
   }
 
-  /// On a loop of its own, which this thread runs.
+  /// Runs the command on a new event loop on this thread.
   private static func run(_ command: StoreCommand, _ arguments: [String]) -> Int32 {
     do {
       let loop = try EventLoop()
@@ -83,7 +83,7 @@ enum StoreVerbs {
 }
 
 extension CommandConsole {
-  /// This process's own.
+  /// Returns the console of this process.
   fileprivate static func process(_ loop: EventLoop) -> CommandConsole {
     CommandConsole(
       loop: loop, readPassword: PasswordPrompt.read, readBucket: SnapshotBucket.entries,
@@ -113,8 +113,8 @@ extension CommandConsole {
     }
   }
 
-  /// All of the standard input. Half of a value must not be put for the whole of it: a failed read
-  /// ends the program.
+  /// Reads all of standard input. A failed read exits the program, so that a partial value is never
+  /// written.
   private static func readStandardInput() -> Bytes {
     var all = ByteBuffer()
     do {
@@ -140,7 +140,7 @@ extension CommandConsole {
     }
   }
 
-  /// A thread of its own blocks on the input, so that watches go on meanwhile.
+  /// A dedicated thread blocks on the input, so that watches continue in the meantime.
   private static func standardInputLines() -> AsyncStream<String> {
     AsyncStream { continuation in
       do {
@@ -155,8 +155,8 @@ extension CommandConsole {
     }
   }
 
-  /// With this process's input and output; waits for its end on a thread of its own, so that
-  /// connections live on meanwhile.
+  /// Runs a program with this process's standard streams. A dedicated thread waits for it to exit,
+  /// so that connections stay alive in the meantime.
   private static func execute(
     _ arguments: [String], _ variables: [String]
   ) async throws(CommandFailure) {

@@ -3,7 +3,7 @@ import CommandKit
 import StoreServer
 
 extension Command {
-  /// Exits with 0 if all files are intact, 1 if one is damaged, and 2 if it cannot check them.
+  /// Exits with 0 if all files are intact, 1 if one is corrupt, and 2 if it cannot check them.
   static let storeVerify = Command(
     "verify", summary: "Check the data directory of a stopped member for corruption.",
     operands: .files

@@ -4,9 +4,10 @@ import Docker
 import DockerCore
 
 extension Command {
-  /// Makes a verb with Docker's exit codes: 125 for a wrong flag, and 1 for any other failure.
+  /// Creates a subcommand with Docker's exit codes: 125 for an invalid flag, and 1 for any other
+  /// failure.
   ///
-  /// `usage` is written as `node rm NODE...`, and also says how many operands there may be.
+  /// `usage` has the form `node rm NODE...`, and also determines the allowed number of operands.
   static func swarm(
     _ usage: String, _ summary: String,
     flags declare: @escaping @Sendable (inout FlagSet) -> Void = { _ in },
@@ -51,7 +52,7 @@ extension Command {
   }
 }
 
-/// Declares the flags that several of Swarm's verbs have.
+/// Declares the flags that several Swarm subcommands share.
 enum SwarmFlags {
   static func format(_ flags: inout FlagSet) {
     flags.declare(

@@ -5,16 +5,16 @@ import DockerCore
 import JSON
 import Linux
 
-/// One call of a verb of Swarm, with the ways of printing and waiting that the verbs share.
+/// One invocation of a Swarm subcommand, with the shared output and wait functions.
 struct SwarmCall: Sendable {
   let values: FlagValues
   let operands: [String]
   let swarm: SwarmSession
 
-  /// All that went wrong has been printed, and only the exit code is left to give.
+  /// The errors have already been printed, so the command only has to exit with a failure code.
   struct AlreadyReported: Error {}
 
-  /// Goes on behind an element that fails, as Docker does, and fails at the end.
+  /// Continues after an element fails, as Docker does, and throws at the end.
   func forEach<Element>(_ elements: [Element], _ body: (Element) async throws -> Void) async throws
   {
     var hasFailed = false
@@ -29,7 +29,7 @@ struct SwarmCall: Sendable {
     if hasFailed { throw AlreadyReported() }
   }
 
-  /// Prints the findings, and fails if one of them is a refusal.
+  /// Prints the findings, and throws if one of them is an error.
   func report(_ findings: [ComposeFinding]) throws {
     for finding in findings { printError("\(finding.isError ? "Error" : "warning"): \(finding)") }
     if findings.contains(where: \.isError) { throw AlreadyReported() }
@@ -74,7 +74,7 @@ struct SwarmCall: Sendable {
     }
   }
 
-  /// Reads a file, or for `-` the standard input.
+  /// Reads a file, or standard input for `-`.
   func read(_ path: String) throws -> Bytes {
     do {
       return path == "-" ? try ManifestFiles.standardInput() : try Files.read(path)

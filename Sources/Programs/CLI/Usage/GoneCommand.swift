@@ -55,7 +55,8 @@ extension DeletedPodQuery {
     if name.contains(byte: "/") {
       let parts = name.split(byte: "/").map(String.init)
       guard parts.count == 2 else { throw BadFlag("expected KIND/NAME, not \"\(name)\"") }
-      // A custom kind is given by its own name, since its definition may be gone too.
+      // A custom kind must be given by its kind name, because its definition may also have been
+      // deleted.
       let kind = ResourceTable.kubernetes.resource(named: parts[0])?.kind.name ?? parts[0]
       name = kind == "Pod" ? parts[1] : ""
       if name.isEmpty { parameters["owner"] = "\(kind)/\(parts[1])" }

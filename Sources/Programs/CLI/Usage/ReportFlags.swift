@@ -30,19 +30,19 @@ extension FlagSet {
 }
 
 extension FlagValues {
-  /// Returns the namespace that the flags of a report choose; it is empty for all of them.
+  /// Returns the namespace that a report's flags select, or an empty string for all namespaces.
   func reportedNamespace(of client: APIClient) -> String {
     if boolean("all-namespaces") { return "" }
     return text("namespace").isEmpty ? client.context.namespace : text("namespace")
   }
 
-  /// Returns the one operand, which is empty where none is given.
+  /// Returns the single operand, or an empty string if there is none.
   func optionalOperand() throws(BadFlag) -> String {
     guard operands.count <= 1 else { throw BadFlag("unexpected argument \"\(operands[1])\"") }
     return operands.first ?? ""
   }
 
-  /// Prints the report in the form that `--output` names.
+  /// Prints the report in the format that `--output` specifies.
   func show(_ report: CommandReport, ifEmpty emptyMessage: String) throws(BadFlag) {
     switch text("output") {
     case "json": printOutput(report.json.text(.indented))

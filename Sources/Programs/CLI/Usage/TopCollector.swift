@@ -8,10 +8,10 @@ import KubeClientCore
 import Objects
 import Transport
 
-/// Asks the API for the objects and the measurements that `keelson top` shows.
+/// Fetches the objects and the metrics that `keelson top` shows.
 struct TopCollector: Sendable {
   let client: APIClient
-  /// An empty name or selector chooses all.
+  /// An empty name or selector matches all objects.
   let name: String
   let selector: String
 
@@ -25,7 +25,7 @@ struct TopCollector: Sendable {
     return NodeResourceSummary.all(of: nodes, pods: pods, measured: measured)
   }
 
-  /// An empty namespace stands for all.
+  /// An empty namespace means all namespaces.
   func pods(in namespace: String) async throws -> [PodResourceSummary] {
     let path = namespace.isEmpty ? "pods" : "namespaces/\(PercentEncoding.encoded(namespace))/pods"
     let pods = try await selected(path)
@@ -72,7 +72,7 @@ struct TopCollector: Sendable {
     return measured
   }
 
-  /// Returns null where the node is silent, or the user may not ask it.
+  /// Returns null if the node does not respond, or the user is not authorized to query it.
   private func summary(of node: String) async -> JSONValue {
     do {
       let path = "/api/v1/nodes/\(node)/proxy/stats/summary"

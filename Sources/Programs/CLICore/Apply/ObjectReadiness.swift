@@ -8,10 +8,10 @@ public enum ObjectReadiness: Equatable, Sendable {
   /// There is nothing more to wait for.
   case done(String)
   case waiting(String)
-  /// The object will not become ready unless somebody changes it.
+  /// The object will not become ready unless it is changed.
   case failed(String)
 
-  /// `applied` is the object as it was when the wait began. `lateBindingClasses` are the storage
+  /// `applied` is the object as it was when the wait started. `lateBindingClasses` are the storage
   /// classes that bind a volume only when a pod uses it.
   public init(
     _ kind: Kind, _ object: JSONValue, applied: JSONValue, lateBindingClasses: Set<String>

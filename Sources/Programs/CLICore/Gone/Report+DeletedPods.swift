@@ -4,7 +4,7 @@ public import PodHistory
 import Schemas
 
 extension CommandReport {
-  /// Has a row for each pod that is gone.
+  /// Returns a table with a row for each deleted pod.
   public static func listing(_ list: DeletedPodList, showsNamespaces: Bool, now: WallTime)
     -> CommandReport
   {
@@ -16,7 +16,8 @@ extension CommandReport {
     return CommandReport(list, text: table(Array(heading[first...]), rows))
   }
 
-  /// Tells all that is kept of each pod. The newest comes last, where a terminal shows it.
+  /// Returns the full record of each pod. The newest is last, so that it stays visible in a
+  /// terminal.
   public static func describing(_ list: DeletedPodList, now: WallTime) -> CommandReport {
     let texts = list.pods.reversed().map { $0.description(now: now) }
     return CommandReport(list, text: texts.joined(separator: "\n\n"))
@@ -47,7 +48,8 @@ extension DeletedPod {
     ]
   }
 
-  /// The cluster's reason says the most, and after it the container that failed first.
+  /// The reason that the pod terminated: the cluster's reason if there is one, and otherwise that
+  /// of the first container that failed.
   private var terminationReason: String {
     guard reason.isEmpty else { return reason }
     let lastAttempts = containers.compactMap(\.attempts.last).sorted {

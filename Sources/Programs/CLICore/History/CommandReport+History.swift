@@ -69,7 +69,7 @@ extension CommandReport {
       + section("Conflicts", plan.texts("conflicts"))
   }
 
-  /// Returns the sentence with which `why` names a change.
+  /// Returns the sentence that `why` prints for a change.
   public static func lastChange(_ item: JSONValue) -> String {
     let (cells, summary) = (author(of: item), FieldLines.summary(item.at("fields")))
     return line(

@@ -7,7 +7,7 @@ enum FieldLines {
   /// The cost of matching lines is quadratic, so larger changes are shown as one block.
   private static let matchedLinesMax = 2000
 
-  /// Returns one indented line for each field, and the changed lines of a text with several.
+  /// Returns one indented line for each field, or the changed lines for a multi-line string.
   static func text(_ fields: JSONValue) -> String {
     fields.elements.flatMap(lines).map { "    \(CommandReport.line($0))\n" }.joined()
   }

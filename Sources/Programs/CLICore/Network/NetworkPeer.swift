@@ -8,18 +8,19 @@ import Objects
 struct NetworkPeer: Sendable {
   let title: String
   let address: IPAddress
-  /// It is nil outside the cluster.
+  /// The peer's node, or nil outside the cluster.
   var node: String?
-  /// It is nil for all but a pod with a network of its own.
+  /// The pod, if the peer is a pod with its own network namespace.
   var pod: StoredObject?
-  /// Policies select the party by this.
+  /// The labels and ports by which policies select the peer.
   var identity: PolicyPod?
 
   var connectionEnd: NetworkPolicyEvaluator.ConnectionEnd {
     NetworkPolicyEvaluator.ConnectionEnd(address, of: identity)
   }
 
-  /// Its address is one for documentation, which no real network has (RFC 5737, RFC 3849).
+  /// Returns an external host. Its address is from a documentation range, which no real network
+  /// uses (RFC 5737, RFC 3849).
   static func external(_ family: IPFamily) -> NetworkPeer {
     let address = IPAddress(family, bits: family == .v4 ? 0xC633_6401 : 0x2001_0DB8_FFFF << 80 | 1)
     return NetworkPeer(title: "outside", address: address)
@@ -36,6 +37,6 @@ extension NetworkPeer {
 }
 
 extension StoredObject {
-  /// It is written as an operand of the check is: `pod/shop/web`.
+  /// The object's name in the syntax of the command's operands: `pod/shop/web`.
   var title: String { "\(objectKey?.kind == .pod ? "pod" : "svc")/\(meta.namespace)/\(meta.name)" }
 }

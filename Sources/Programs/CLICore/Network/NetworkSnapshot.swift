@@ -4,17 +4,17 @@ import JSON
 import NetworkModel
 public import Objects
 
-/// The API objects that say how a cluster's network should be.
+/// The API objects that define the intended state of a cluster's network.
 public struct NetworkSnapshot: Sendable {
   private let objects: [Kind: [StoredObject]]
   private var pods: [IPAddress: StoredObject] = [:]
   let policyEvaluator: NetworkPolicyEvaluator
-  /// These are the addresses of Services.
+  /// The Service CIDRs.
   let serviceRanges: [IPRange]
-  /// These nodes announce the addresses of load balancers.
+  /// The node that announces each load balancer IP.
   public var announcers: [IPAddress: String] = [:]
 
-  /// A scene is made of all objects of these kinds.
+  /// The kinds whose objects make up a snapshot.
   public static let kinds: [Kind] = [
     .pod, .service, .endpointSlice, .node, .namespace, .networkPolicy,
   ]
@@ -51,7 +51,7 @@ public struct NetworkSnapshot: Sendable {
     return node.flatMap { NodeRecord($0.json).addresses.first(of: family) }
   }
 
-  /// Returns the pod or the node that has an address, or else a host outside the cluster.
+  /// Returns the pod or the node that has an address, or otherwise an external host.
   func peer(at address: IPAddress) -> NetworkPeer {
     if let pod = pods[address] { return NetworkPeer(pod: pod, at: address) }
     let node = self[.node].first { NodeRecord($0.json).addresses.contains(address) }?.meta.name
@@ -59,7 +59,7 @@ public struct NetworkSnapshot: Sendable {
       title: node.map { "node/\($0)" } ?? "\(address)", address: address, node: node)
   }
 
-  /// Tells whether a pod of the node has this `hostPort`.
+  /// Returns whether a pod on the node has this `hostPort`.
   func isHostPort(_ port: UInt16, on node: String) -> Bool {
     let specs: [JSONValue] = self[.pod].compactMap { $0.json["spec"] }
     let local = specs.filter { $0["nodeName"]?.string == node }
@@ -70,7 +70,7 @@ public struct NetworkSnapshot: Sendable {
     return ports.contains { $0["hostPort"]?.int64 == Int64(port) }
   }
 
-  /// Each node has a name server of its own, and all have the same address.
+  /// Returns a node's DNS server. Each node runs its own, and all have the same address.
   func nameServer(on node: String, _ family: IPFamily) -> NetworkPeer? {
     guard let address = network(of: node, family)?.nameServer else { return nil }
     return NetworkPeer(
@@ -78,7 +78,8 @@ public struct NetworkSnapshot: Sendable {
       node: node, identity: .nameServer(at: [address]))
   }
 
-  /// Returns the row that a node's kernel should have. The proxy's own code works it out.
+  /// Returns the service table row that a node's kernel should have, computed by the proxy's own
+  /// code.
   func row(_ frontend: Frontend, of service: StoredObject, on node: String) -> VirtualService? {
     guard let network = network(of: node, frontend.endpoint.address.family) else { return nil }
     var table = NodeTable(node: node, networks: [network])
@@ -94,8 +95,8 @@ public struct NetworkSnapshot: Sendable {
     guard let address = address(ofNode: node, family),
       let services = serviceRanges.first(of: family)
     else { return nil }
-    // No object tells the pods' range. It only rules external addresses out, whose rules the probes
-    // then find missing.
+    // No object records the pod CIDR. It is only used to exclude external IPs, whose rules the
+    // probes then report as missing.
     let placeholderRange = IPRange(only: IPAddress(family, bits: 0))
     return NodeNetwork(nodeAddress: address, clusterRange: placeholderRange, serviceRange: services)
   }

@@ -2,7 +2,7 @@ import NodeNetworkCore
 import Base
 import Objects
 
-/// Asks the nodes whether their kernels are as the objects say.
+/// Probes the nodes to check that their kernels match the API objects.
 extension NetworkTrace {
   mutating func probeRule(of path: ConnectionPath) throws(Interruption) {
     guard let (node, row) = path.entry else { return }
@@ -36,7 +36,7 @@ extension NetworkTrace {
           throw Interruption(.route, "\(node) does not forward packets: \(failure)")
         }
         let nodePeer = NetworkPeer(title: node, address: client.address, node: node)
-        // A client outside is answered by way of a default route, which a closed network may lack.
+        // Replies to an external client use a default route, which an isolated network may lack.
         for peer in [server] + (client.node == nil ? [] : [client]) {
           try probeRoute(from: nodePeer, to: peer.address, of: peer.title)
         }
@@ -60,7 +60,8 @@ extension NetworkTrace {
     var count = 0
     for (server, port) in path.servers.prefix(Self.probedMax) where request.transport != .sctp {
       guard let node = server.node else { continue }
-      // A node's port may be a rule, which no process holds. Where packets are sent, they decide.
+      // A node's port may be a forwarding rule without a listening process. If test packets are
+      // sent, they decide the result.
       if server.pod == nil, path.client.node != nil || snapshot.isHostPort(port, on: node) {
         continue
       }
@@ -71,7 +72,7 @@ extension NetworkTrace {
       let all = response.values.compactMap(IPEndpoint.init(text:))
       let listeners = all.filter { $0.port == port }
       count += 1
-      // Unless it has asked otherwise, a socket at :: takes IPv4 too.
+      // By default, a socket bound to :: also accepts IPv4.
       let any = IPAddress(family, bits: 0)
       let acceptable = [server.address, any, IPAddress(.v6, bits: 0)]
       guard !listeners.contains(where: { acceptable.contains($0.address) }) else { continue }
@@ -94,7 +95,8 @@ extension NetworkTrace {
     }
   }
 
-  /// Only TCP tells whether a packet has arrived. No agent can send as a client outside.
+  /// Sends test packets. Only TCP confirms that a packet arrived, and no agent can send as an
+  /// external client.
   mutating func sendPackets(on path: ConnectionPath) throws(Interruption) {
     guard request.transport == .tcp, let node = path.client.node else {
       let reason =
@@ -102,7 +104,8 @@ extension NetworkTrace {
       return recordPass(
         .packets, "this check cannot send test packets \(reason), so it cannot detect a firewall")
     }
-    // Each endpoint is dialled by itself first, which tells a broken way from a broken rule.
+    // Connect to each endpoint directly first, to distinguish a network problem from a broken
+    // Service rule.
     let isDirect = path.entry == nil || path.entry?.row.kind == .clusterIP
     for (server, port) in path.servers.prefix(Self.probedMax) where isDirect {
       let endpoint = IPEndpoint(server.address, port: port)

@@ -4,7 +4,7 @@ import JSON
 import NetworkModel
 import Objects
 
-/// Looks a name up as the client's programs would.
+/// Resolves a name as the client's programs would.
 extension NetworkTrace {
   mutating func resolve(_ name: String, for client: NetworkPeer) throws(Interruption) -> IPAddress {
     guard case .pod(let podName) = request.client, let pod = snapshot.object(.pod, podName),
@@ -43,7 +43,7 @@ extension NetworkTrace {
     return address
   }
 
-  /// Returns the Service that the client would mean by `web`, `web.shop` or `web.shop.svc...`.
+  /// Returns the Service that `web`, `web.shop` or `web.shop.svc...` refers to for the client.
   func serviceName(in name: String) -> NamespacedName? {
     let labels = name.lowercased().split(byte: ".").map(String.init)
     guard case .pod(let client) = request.client, let first = labels.first,
@@ -52,7 +52,7 @@ extension NetworkTrace {
     return NamespacedName(namespace: labels.dropFirst().first ?? client.namespace, name: first)
   }
 
-  /// Returns the setting by which a pod asks other name servers, if it has one.
+  /// Returns the setting that makes a pod use other DNS servers, if it has one.
   private static func customResolverSetting(of pod: StoredObject) -> String? {
     let mode = pod.json["spec"]?["dnsPolicy"]?.string ?? "ClusterFirst"
     if mode == "ClusterFirst", pod.json["spec"]?["hostNetwork"] == true {

@@ -2,7 +2,7 @@ import NodeNetworkCore
 import Base
 import NetworkModel
 
-/// Holds a connection against the network policies of both its ends.
+/// Checks a connection against the network policies of both its ends.
 extension NetworkTrace {
   mutating func checkPolicies(on path: ConnectionPath) throws(Interruption) {
     var messages: Set<String?> = []
@@ -11,7 +11,8 @@ extension NetworkTrace {
       if let (node, row) = path.entry, row.kind != .clusterIP,
         let address = snapshot.address(ofNode: node, family)
       {
-        // Each node sees the connection as it passes: before or after another has translated it.
+        // Each node sees the connection's addresses as they are at that node: before or after
+        // another node's NAT.
         if node != path.client.node {
           egressTarget = (snapshot.peer(at: path.destination.address), path.destination.port)
         }
@@ -20,7 +21,7 @@ extension NetworkTrace {
       messages.insert(
         try checkPolicy(
           .egress, from: path.client, to: egressTarget.party, request.transport, egressTarget.port))
-      // A pod's own node always gets through.
+      // Traffic from a pod's own node is always allowed.
       guard ingressSource.pod != nil || ingressSource.node != server.node else { continue }
       messages.insert(
         try checkPolicy(.ingress, from: ingressSource, to: server, request.transport, port))
@@ -29,7 +30,8 @@ extension NetworkTrace {
     recordPass(.policy, text.isEmpty ? "no network policy applies" : text)
   }
 
-  /// Halts where policies end the connection. Otherwise it says why not, if any concerns it.
+  /// Throws if policies deny the connection. Otherwise, returns the reason that it is allowed, if
+  /// any policy applies.
   func checkPolicy(
     _ direction: NetworkPolicy.Direction, from client: NetworkPeer, to server: NetworkPeer,
     _ transport: IPProtocol, _ port: UInt16

@@ -4,7 +4,7 @@ import JSON
 import NetworkModel
 import Objects
 
-/// Finds the Service behind an address, and the endpoints to which it should lead.
+/// Finds the Service for an address, and the endpoints to which it should forward.
 extension NetworkTrace {
   mutating func path(from client: NetworkPeer, to address: IPAddress) throws(Interruption)
     -> ConnectionPath
@@ -30,7 +30,7 @@ extension NetworkTrace {
     return try path(from: client, to: host)
   }
 
-  /// A client outside takes an external address, or else the node port of the first node.
+  /// An external client uses an external address, or otherwise the node port of the first node.
   mutating func path(from client: NetworkPeer, to service: StoredObject) throws(Interruption)
     -> ConnectionPath
   {
@@ -123,7 +123,7 @@ extension NetworkTrace {
 
   // MARK: - Ports
 
-  /// Returns the Service's port that the user has named, or without a name the first one.
+  /// Returns the Service's port that the user specified, or the first one by default.
   private func port(of service: StoredObject, _ number: (NamedPort) -> UInt16?) -> NamedPort? {
     ServiceRecord(service.json).ports.first {
       $0.transport == request.transport && (request.port == nil || number($0) == request.port)
@@ -145,7 +145,7 @@ extension ServiceRecord {
 }
 
 extension VirtualService {
-  /// Under a local policy, a node without endpoints of its own serves only pods and itself.
+  /// With a Local policy, a node without local endpoints serves only pods and itself.
   fileprivate func serves(_ client: NetworkPeer) -> Bool {
     guard !backends.isEmpty else { return false }
     return client.node != nil || sourceRanges?.contains { $0.contains(client.address) } != false

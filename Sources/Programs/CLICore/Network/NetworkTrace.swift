@@ -4,11 +4,11 @@ import JSON
 import NetworkModel
 public import Objects
 
-/// Walks the way of one connection, and stops at the first thing that ends it.
+/// Traces the path of one connection, and stops at the first stage that blocks it.
 ///
 ///     name --> service --> policy --> rule --> route --> process --> packets
 ///
-/// A walk that needs a probe's answer stops too, and is begun anew once that is there.
+/// A trace also stops when it needs a probe's response, and is restarted once that is available.
 public struct NetworkTrace: Sendable {
   let snapshot: NetworkSnapshot
   let request: NetworkTraceRequest
@@ -19,17 +19,17 @@ public struct NetworkTrace: Sendable {
     case pod, name, service, policy, rule, route, process, packets
   }
 
-  /// The finding of one stage.
+  /// The result of one stage.
   public struct Finding: Equatable, Sendable {
     public let stage: Stage
     public let text: String
-    /// `keelson why` knows more of this object.
+    /// The object for which `keelson why` has more details.
     public var about: ObjectKey?
   }
 
   public enum Outcome: Sendable {
     case needs(NetworkProbe)
-    /// `failure` is nil if the connection gets through.
+    /// `failure` is nil if the connection succeeds.
     case finished(passed: [Finding], failure: Finding?)
   }
 
@@ -42,17 +42,18 @@ public struct NetworkTrace: Sendable {
     }
   }
 
-  /// Where a connection leads.
+  /// The resolved path of a connection.
   struct ConnectionPath {
     let client: NetworkPeer
-    /// The client dials this.
+    /// The address and port that the client connects to.
     let destination: IPEndpoint
     var servers: [(party: NetworkPeer, port: UInt16)]
-    /// For a Service, this node picks the endpoint by this row.
+    /// For a Service, the node that selects the endpoint, and the service table row that it uses.
     var entry: (node: String, row: VirtualService)?
   }
 
-  /// Policies are judged for all of a Service's endpoints, and this many of them are probed.
+  /// The maximum number of a Service's endpoints that are probed. Policies are checked for all of
+  /// them.
   static let probedMax = 10
 
   public static func outcome(
@@ -89,9 +90,10 @@ public struct NetworkTrace: Sendable {
     return response
   }
 
-  // MARK: - The ends
+  // MARK: - Source and destination
 
-  /// Unless the user has chosen, a Service is reached in its first family, and all else by IPv4.
+  /// The IP family. Unless the user specified one, it is a Service's primary family, or otherwise
+  /// IPv4.
   var family: IPFamily {
     let name: NamespacedName? =
       switch request.target {

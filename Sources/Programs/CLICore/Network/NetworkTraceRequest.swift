@@ -1,14 +1,14 @@
 import NodeNetworkCore
 public import Base
 
-/// The two ends of a walk, as a user has named them.
+/// The source and destination of a network trace, as the user specified them.
 public struct NetworkTraceRequest: Sendable {
   let client: Client
   let target: Target
-  /// It is nil where the target's first port is meant.
+  /// The port, or nil for the target's first port.
   let port: UInt16?
   let transport: IPProtocol
-  /// It is nil where the target's first family is meant.
+  /// The IP family, or nil for the target's primary family.
   let family: IPFamily?
 
   enum Client: Equatable {
@@ -44,7 +44,7 @@ public struct NetworkTraceRequest: Sendable {
     }
   }
 
-  /// Names without a namespace are of `namespace`.
+  /// `namespace` is the default for names without a namespace.
   public init(
     from: String, to: String, namespace: String, transport: IPProtocol = .tcp,
     family: IPFamily? = nil

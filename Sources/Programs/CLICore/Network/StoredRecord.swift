@@ -5,7 +5,7 @@ import Objects
 
 /// The readable form of the binary records under `/network/`.
 public enum StoredRecord {
-  /// Returns the record as JSON, or nil if the key is not a record's or the value is damaged.
+  /// Returns the record as JSON, or nil if the key is not a record's or the value is corrupt.
   public static func json(key: Bytes, value: Bytes) -> JSONValue? {
     switch NetworkKey(key).flatMap({ try? NetworkChange(key: $0, value: value) }) {
     case .service(_, let record?)?: json(record)

@@ -29,7 +29,7 @@ extension CommandReport {
     return CommandReport(text: text, json: .object(json), notes: pool.notes)
   }
 
-  /// Has a row for each node, with four columns for each resource.
+  /// Returns a row for each node, with four columns for each resource.
   public static func nodes(_ nodes: [NodeResourceSummary]) -> CommandReport {
     let heading = TopResource.allCases.flatMap {
       [$0.rawValue.uppercased(), "REQ", "USED", "FREE"]
@@ -39,7 +39,7 @@ extension CommandReport {
       notes: NodeResourcePool(nodes: nodes).notes)
   }
 
-  /// Has a row for each pod, with three columns for each resource.
+  /// Returns a row for each pod, with three columns for each resource.
   public static func pods(_ pods: [PodResourceSummary], showsNamespaces: Bool) -> CommandReport {
     let columns = PodResourceSummary.resources.flatMap {
       [$0.rawValue.uppercased(), "REQ", "LIMIT"]

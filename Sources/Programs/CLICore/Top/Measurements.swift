@@ -1,11 +1,11 @@
 public import JSON
 import Objects
 
-/// Holds what nodes and pods were measured to use. Whatever was not measured is missing.
+/// The measured resource usage of nodes and pods. Values that were not measured are missing.
 public struct Measurements: Sendable {
-  /// The keys are the nodes' names.
+  /// The usage by node name.
   private(set) var nodes: [String: [TopResource: Int64]] = [:]
-  /// The keys are the pods' uids.
+  /// The usage by pod UID.
   private(set) var pods: [String: [TopResource: Int64]] = [:]
 
   public init() {}
@@ -19,7 +19,7 @@ public struct Measurements: Sendable {
     }
   }
 
-  /// Adds the use of storage from a node's `/stats/summary`.
+  /// Adds the storage usage from a node's `/stats/summary`.
   public mutating func add(summary: JSONValue, of node: String) {
     nodes[node, default: [:]][.storage] = summary["node"]?["fs"]?["usedBytes"]?.int64
     for pod in summary["pods"]?.array ?? [] {

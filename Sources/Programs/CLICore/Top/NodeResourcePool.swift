@@ -1,9 +1,10 @@
 import Objects
 
-/// Sums nodes up as one pool of resources.
+/// The combined resources of a set of nodes.
 ///
-/// Nodes that share a host each offer all of it, and each measure all of it. The scheduler believes
-/// their offers, so these are summed as they are. Use is a fact of the host, and counts once.
+/// Nodes that share a host each report its full capacity and its full usage. The scheduler trusts
+/// their capacities, so those are summed as they are. Usage belongs to the host, and is counted
+/// once.
 struct NodeResourcePool {
   let nodes: [NodeResourceSummary]
 
@@ -20,7 +21,7 @@ struct NodeResourcePool {
     groupsByHardware(of: resource).compactMap { $0.map(\.total).max() }.sum
   }
 
-  /// Lists the nodes' names for each host that has several.
+  /// The node names of each host that has several nodes.
   var sharedHosts: [[String]] {
     Dictionary(grouping: nodes, by: \.host).values.map { $0.map(\.name).sorted() }
       .filter { $0.count > 1 }.sorted { $0[0] < $1[0] }
@@ -43,7 +44,8 @@ struct NodeResourcePool {
     return notes
   }
 
-  /// Groups the balances that tell of the same hardware. One host's disks differ by their sizes.
+  /// Groups the totals that describe the same hardware. The disks of one host are distinguished by
+  /// their sizes.
   private func groupsByHardware(of resource: TopResource) -> [[ResourceTotals]] {
     let groups = Dictionary(grouping: nodes) { node in
       switch resource {

@@ -1,13 +1,13 @@
 public import JSON
 import Objects
 
-/// Tells how much of one resource a node or the pool offers, has promised and uses.
+/// The capacity, requests and usage of one resource, for a node or for all nodes.
 public struct ResourceTotals: Hashable, Sendable {
   public let total: Int64
   public let requested: Int64
-  /// It is nil where nothing was measured.
+  /// The usage, or nil if it was not measured.
   public let used: Int64?
-  /// Further pods can request this much. It is never negative.
+  /// The amount that new pods can request. It is never negative.
   public let free: Int64
 
   var json: JSONObject {
@@ -20,16 +20,17 @@ public struct ResourceTotals: Hashable, Sendable {
   }
 }
 
-/// Holds the balances of one node. Requests are counted by the scheduler's own `PodRequirements`.
+/// The resource totals of one node. Requests are computed by the scheduler's own `PodRequirements`.
 public struct NodeResourceSummary: Sendable {
   public let name: String
-  /// Nodes with the same boot id run on one kernel. A node without one is a host by itself.
+  /// Identifies the host. Nodes with the same boot ID run on one kernel, and a node without one is
+  /// its own host.
   let host: String
   let summary: NodeSummary
   private let pods: [PodSummary]
   private let used: [TopResource: Int64]
 
-  /// Makes the balances of core/v1 Nodes, from the Pods of all namespaces.
+  /// Returns the summaries of core/v1 Nodes, given the Pods of all namespaces.
   public static func all(
     of nodes: [JSONValue], pods: [JSONValue], measured: Measurements = Measurements()
   ) -> [NodeResourceSummary] {

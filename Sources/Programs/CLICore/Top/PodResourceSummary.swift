@@ -1,17 +1,17 @@
 public import JSON
 import Objects
 
-/// Tells how much one pod requests, uses and may use.
+/// The requests, usage and limits of one pod.
 public struct PodResourceSummary: Sendable {
   let meta: ObjectMeta
   let summary: PodSummary
   let used: [TopResource: Int64]
-  /// Holds the limits of the main containers and the sidecars.
+  /// The limits of the main containers and the sidecars.
   private let limits: [ResourceAmounts]
 
   static let resources: [TopResource] = [.cpu, .memory, .storage]
 
-  /// Reads a core/v1 Pod. Returns nil for one that has ended, since it holds nothing.
+  /// Reads a core/v1 Pod. Returns nil for a terminated pod, which holds no resources.
   public init?(_ pod: JSONValue, measured: Measurements) {
     guard let pod = pod.object else { return nil }
     meta = ObjectMeta(of: pod)

@@ -1,6 +1,6 @@
 import Base
 
-/// Orders the rows of `keelson top` by one column, the largest first.
+/// Sorts the rows of `keelson top` by one column, in descending order.
 public struct TopSortOrder: Sendable {
   private let resource: TopResource
   private let column: Column
@@ -9,8 +9,8 @@ public struct TopSortOrder: Sendable {
     case total, requested, used, free, limit
   }
 
-  /// Reads `memory`, which means its use, or `memory.requested`. Returns nil for a column that the
-  /// table of pods, or that of nodes, does not have.
+  /// Parses a column such as `memory.requested`, or `memory` for its usage. Returns nil for a
+  /// column that the pod or node table does not have.
   public init?(_ text: String, ofPods: Bool) {
     let parts = text.split(byte: ".", maxSplits: 1, omittingEmptySubsequences: false)
     guard let resource = TopResource(rawValue: String(parts[0])),
@@ -43,7 +43,7 @@ public struct TopSortOrder: Sendable {
     }
   }
 
-  /// Rows without a figure come last.
+  /// Rows without a value are last.
   private static func sorted<Row>(_ rows: [Row], by value: (Row) -> Int64?) -> [Row] {
     rows.map { (row: $0, figure: value($0) ?? -1) }.sorted { $0.figure > $1.figure }.map(\.row)
   }
