@@ -4,12 +4,12 @@ public import EventLoop
 import JSON
 import Linux
 
-/// A control plane with an API server, through which autoscalers learn what hollow pods use.
+/// A control plane with an API server, through which autoscalers get the usage of hollow pods.
 public final class APICluster: Sendable {
   public let control: ControlPlane
-  /// Where the API server serves HTTPS.
+  /// The API server's HTTPS address.
   private let address: SocketAddress
-  /// An administrator's side of TLS.
+  /// The TLS context of an administrator client.
   private let tls: TLSContext
 
   /// Starts the processes for a run of the benchmark `name`.
@@ -74,7 +74,7 @@ public final class APICluster: Sendable {
     try APIConnection(to: address, tls: tls, loop: loop)
   }
 
-  /// Waits until every node is Ready, as the API server says.
+  /// Waits until the API server reports every node as Ready.
   public func awaitNodes(on loop: EventLoop) async throws {
     let expected = control.plan.nodes
     try await control.wait {

@@ -6,7 +6,7 @@ public import JSON
 public import Linux
 import Transport
 
-/// One client's connection to the API server: HTTP/1.1 over TLS, one request after the other.
+/// A client connection to the API server: HTTP/1.1 over TLS, with sequential requests.
 public actor APIConnection: LoopActor {
   public nonisolated let loop: EventLoop
   private let exchange: Exchange
@@ -24,7 +24,7 @@ public actor APIConnection: LoopActor {
       settings: ChannelSettings(tls: tls), delegate: exchange)
   }
 
-  /// Sends a request and waits for the whole answer.
+  /// Sends a request and waits for the complete response.
   public func send(
     _ method: Bytes, _ target: String, _ type: Bytes = "application/json", body: Bytes = Bytes()
   ) async throws -> Response {
@@ -34,8 +34,7 @@ public actor APIConnection: LoopActor {
     }
   }
 
-  /// Sends a request whose answer lasts, and hands on each of its lines until the connection
-  /// closes.
+  /// Starts a watch, and calls `line` for each line of the response until the connection closes.
   public func watch(_ target: String, _ line: @escaping @Sendable (Bytes) -> Void) {
     exchange.line = line
     writeRequest("GET", target, "application/json", Bytes())
@@ -85,7 +84,7 @@ extension JSONValue {
   }
 }
 
-/// What comes back on a connection. On the loop's thread only.
+/// Parses the responses of a connection. Used only on the event loop's thread.
 private final class Exchange: ChannelDelegate {
   var channel: Channel?
   var finish: ((Result<APIConnection.Response, any Error>) -> Void)?

@@ -1,15 +1,15 @@
-/// Why nothing, or nothing of use, could be measured.
+/// The reason why a benchmark produced no usable result.
 public enum BenchError: Error {
   case usage(String)
   case missing(String, hint: String)
-  /// Numbers from a file system that keeps nothing on a disk would say nothing.
+  /// The directory is on tmpfs, where measurements would be meaningless.
   case notADisk(String)
   case timedOut(String, log: String)
   case serverExited(String, log: String)
-  /// A server answers otherwise than it must.
+  /// A server responded incorrectly.
   case checkFailed(String)
 
-  /// 1 where a server did otherwise than it must, 2 where nothing could be measured.
+  /// The exit status: 1 if a server misbehaved, 2 if nothing could be measured.
   var exitStatus: Int32 {
     switch self {
     case .usage, .missing, .notADisk: 2

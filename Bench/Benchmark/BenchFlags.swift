@@ -2,7 +2,7 @@ public import Base
 import Linux
 
 extension FlagSet {
-  /// `--dir`, `--keelson` and `--help`, which every benchmark of running servers has.
+  /// Declares `--dir`, `--keelson` and `--help`, which all benchmarks that start servers have.
   public mutating func declareServers() {
     declare(
       "dir", .text, default: "/var/tmp",
@@ -13,7 +13,7 @@ extension FlagSet {
     declare("help", letter: "h", .boolean, help: "show this help")
   }
 
-  /// What `arguments` say; nil where `--help` was all that was asked for, which is then answered.
+  /// Parses the arguments. For `--help`, prints the usage and returns nil.
   public func values(_ arguments: [String]) throws -> FlagValues? {
     let values = try parse(arguments)
     guard values.boolean("help") else { return values }
@@ -23,7 +23,7 @@ extension FlagSet {
 }
 
 extension FlagValues {
-  /// The number of a flag, from `minimum` to 1,000,000.
+  /// Returns a flag's value, which must be between `minimum` and 1,000,000.
   public func count(_ name: String, minimum: Int64) throws -> Int {
     guard integer(name) >= minimum, integer(name) <= 1_000_000 else {
       throw BenchError.usage("--\(name) must be between \(minimum) and 1000000")

@@ -1,8 +1,8 @@
 import Base
 import Linux
 
-/// Runs a benchmark as a program and ends it: 0 where everything went as it should, 1 where a check
-/// failed, 2 where nothing could be measured.
+/// Runs a benchmark and exits: with 0 on success, 1 if a check failed, and 2 if nothing could be
+/// measured.
 public func runBenchmark(_ name: String, _ body: ([String]) throws -> Int32) -> Never {
   do {
     Machine.exit(try body(Array(CommandLine.arguments.dropFirst())))
@@ -15,12 +15,11 @@ public func runBenchmark(_ name: String, _ body: ([String]) throws -> Int32) -> 
   }
 }
 
-/// Prints a line.
 public func printLine(_ text: String) {
   do {
     try StandardStream.output.write(Bytes(text + "\n"))
   } catch {
-    // The reader is gone, as behind `| head`.
+    // The reader has closed the pipe, as with `| head`.
     Machine.exit(0)
   }
 }

@@ -2,21 +2,20 @@ public import Base
 public import EventLoop
 import Linux
 
-/// What the command line of a benchmark of a control plane asks for, beside the benchmark's own
-/// flags.
+/// The command-line options that all control plane benchmarks share.
 public struct ControlPlanePlan: Sendable {
-  /// Hollow nodes.
+  /// The number of hollow nodes.
   public var nodes: Int
-  /// Bare pods; 0 leaves them out.
+  /// The number of pods without a controller. 0 skips that measurement.
   public let pods: Int
-  /// Of the Deployment; 0 leaves it out.
+  /// The replicas of the Deployment. 0 skips that measurement.
   public let replicas: Int
-  /// The longest that a phase may take.
+  /// The timeout of each phase.
   public let timeout: Duration
   fileprivate let keelson: String
   private let parent: String
 
-  /// The flags that `init` reads.
+  /// Declares the flags that `init` reads.
   public static func declare(in flags: inout FlagSet, nodes: Int) {
     flags.declare(
       "nodes", .integer, default: String(nodes),
@@ -32,7 +31,7 @@ public struct ControlPlanePlan: Sendable {
     flags.declareServers()
   }
 
-  /// Throws where a number is out of its range.
+  /// Throws if a number is out of range.
   public init(_ values: FlagValues) throws {
     nodes = try values.count("nodes", minimum: 1)
     pods = try values.count("pods", minimum: 0)
@@ -42,22 +41,22 @@ public struct ControlPlanePlan: Sendable {
     keelson = try values.keelson()
   }
 
-  /// Makes a folder for a run of the benchmark `name`.
+  /// Creates a directory for a run of the benchmark `name`.
   public func makeDirectory(_ name: String) throws -> String {
     try ServerGroup.checkProgram(keelson)
     return try ServerGroup.makeDirectory(name, in: parent)
   }
 }
 
-/// A store, a controller-manager, a scheduler and an agent of hollow nodes, as processes.
+/// The processes of a store, a controller manager, a scheduler and an agent of hollow nodes.
 public struct ControlPlane: Sendable {
   public let servers: ServerGroup
   public let plan: ControlPlanePlan
-  /// Of the store's members, `ADDRESS:PORT` each.
+  /// The `ADDRESS:PORT` of each store member.
   public let endpoints: [String]
 
-  /// Starts them with data below `directory`. `flags` has further flags by subcommand, and an API
-  /// server runs only if it has some.
+  /// Starts the processes with their data in `directory`. `flags` has additional flags by
+  /// subcommand, and an API server runs only if it has an entry.
   public init(
     _ plan: ControlPlanePlan, directory: String, members count: Int, flags: [String: [String]] = [:]
   ) throws {
@@ -80,8 +79,8 @@ public struct ControlPlane: Sendable {
     )
   }
 
-  /// Runs `body` on a loop, which says whether everything was as it should, and ends the processes.
-  /// Where something was not, their logs stay. The program's exit status.
+  /// Runs `body` on an event loop, stops the processes and returns the exit status. `body` returns
+  /// whether all checks passed; if not, the logs are kept.
   public func measure(
     _ body: @escaping @Sendable (EventLoop) async throws -> Bool
   ) throws -> Int32 {
@@ -98,8 +97,8 @@ public struct ControlPlane: Sendable {
     return hasPassed ? 0 : 1
   }
 
-  /// Asks again, each time after a pause, until nothing is missing; within the plan's limit.
-  /// `missing` says what is.
+  /// Polls until `missing` returns nil, within the plan's timeout. `missing` describes the unmet
+  /// condition.
   public func wait(
     interval: Duration = .milliseconds(100), _ missing: () async throws -> String?
   ) async throws {

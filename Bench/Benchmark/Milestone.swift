@@ -1,6 +1,6 @@
 import Synchronization
 
-/// Something that is waited for, with what was seen on the way.
+/// A count that a benchmark waits for, and the progress toward it.
 public final class Milestone: Sendable {
   private let state = Mutex(State())
 
@@ -12,7 +12,7 @@ public final class Milestone: Sendable {
 
   public init() {}
 
-  /// So many of `target` are there.
+  /// Records the current count, of `target` in total.
   public func record(_ count: Int, of target: Int) {
     state.withLock { state in
       state.count = count
@@ -20,7 +20,7 @@ public final class Milestone: Sendable {
     }
   }
 
-  /// One more of `target`, counted once.
+  /// Records one named item, of `target` in total. Duplicates are counted once.
   public func record(_ name: String, of target: Int) {
     state.withLock { state in
       state.names.insert(name)

@@ -6,11 +6,11 @@ public struct ProcessUsage: Sendable {
   public let name: String
   /// User and system time.
   public let cpu: Duration
-  /// Pages in memory, those that it shares with others included.
+  /// The resident set size, including shared pages.
   public let residentBytes: UInt64
-  /// Its share: a page that n processes have in memory counts one n-th for each. Of processes that
-  /// run the same program, the sum of these is the memory that is in use; the sum of the resident
-  /// bytes counts the program and its libraries once per process.
+  /// The proportional set size: a page that n processes share counts 1/n for each. The sum over
+  /// processes is the memory in use, whereas the sum of resident sizes counts the executable and
+  /// its libraries once per process.
   public let proportionalBytes: UInt64
 
   public init(_ name: String, _ status: ProcessStatus) throws {
@@ -25,9 +25,9 @@ public struct ProcessUsage: Sendable {
     proportionalBytes = kilobytes << 10
   }
 
-  /// Returns a process's CPU time by the kernel's accounts in nanoseconds, not in ticks of 10 ms.
+  /// Returns a process's CPU time with nanosecond precision, instead of in ticks of 10 ms.
   public static func exactCPU(of pid: Int32) throws -> Duration {
-    // The file of the process itself is of its first thread only.
+    // The process's own schedstat file covers only its first thread.
     var total: Int64 = 0
     for thread in try Files.list("/proc/\(pid)/task") {
       let line = try Files.read("/proc/\(pid)/task/\(thread)/schedstat").text
@@ -36,7 +36,7 @@ public struct ProcessUsage: Sendable {
     return .nanoseconds(total)
   }
 
-  /// Its line in a report: CPU since `earlier`, if given, and memory.
+  /// Returns a report line with the CPU time since `earlier`, if given, and the memory.
   public func line(since earlier: ProcessUsage? = nil) -> String {
     "  \(padded(name, 20)) \(decimal(seconds(cpu - (earlier?.cpu ?? .zero)))) s CPU, "
       + "\(proportionalBytes >> 20) MiB (\(residentBytes >> 20) MiB resident)"

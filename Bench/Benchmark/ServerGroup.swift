@@ -2,12 +2,12 @@ import Base
 import EventLoop
 public import Linux
 
-/// Programs that are measured, as children of this one, with a folder for their data and logs.
+/// The child processes under test, with a directory for their data and logs.
 public final class ServerGroup: Sendable {
   public let directory: String
   public let processes: [(name: String, process: Process)]
 
-  /// One program: its name in this run, its file and its arguments.
+  /// A program to run: its name in this run, its executable and its arguments.
   public struct Command: Sendable {
     public let name: String
     public let program: String
@@ -23,7 +23,7 @@ public final class ServerGroup: Sendable {
   /// The magic number of tmpfs (statfs(2)).
   private static let tmpfs: UInt64 = 0x0102_1994
 
-  /// Starts programs; `directory` stands. Their logs are `NAME.log` in it.
+  /// Starts the programs, which log to `NAME.log` in the existing directory `directory`.
   public init(_ commands: [Command], directory: String) throws {
     self.directory = directory
     var processes: [(name: String, process: Process)] = []
@@ -32,21 +32,21 @@ public final class ServerGroup: Sendable {
       var specification = ProcessSpecification(command.program, command.arguments)
       let log = try Files.open("\(directory)/\(command.name).log", [.write, .create, .truncate])
       specification.descriptors = [nil, log.rawValue, log.rawValue]
-      // They end with the benchmark, however that ends.
+      // Kill the children however the benchmark exits.
       specification.deathSignal = .kill
       processes.append((command.name, try Process.spawn(specification)))
     }
     self.processes = processes
   }
 
-  /// Throws where this program is not there.
+  /// Throws if the executable does not exist.
   public static func checkProgram(_ path: String) throws {
     guard Files.exists(path) else {
       throw BenchError.missing(path, hint: "swift build -c release --product keelson")
     }
   }
 
-  /// Makes a folder of this run's own within `parent`, which is on a disk.
+  /// Creates a directory for this run in `parent`, which must be on a disk.
   public static func makeDirectory(_ name: String, in parent: String) throws -> String {
     guard try Files.space(parent).fileSystem != tmpfs else { throw BenchError.notADisk(parent) }
     let directory = "\(parent)/\(name)-\(Machine.processID)"
@@ -54,7 +54,7 @@ public final class ServerGroup: Sendable {
     return directory
   }
 
-  /// Ports that are free now, all different.
+  /// Returns distinct ports that are currently free.
   public static func freePorts(_ count: Int) throws -> [UInt16] {
     let loop = try EventLoop()
     let listeners = try (0..<count).map { _ in
@@ -65,7 +65,7 @@ public final class ServerGroup: Sendable {
     return ports
   }
 
-  /// What all processes have used, in the order of their starts.
+  /// Returns the resource usage of all processes, in start order.
   public func usage() throws -> [ProcessUsage] {
     try processes.map { name, process in
       guard let status = try ProcessStatus.read(pid: process.pid), !status.isZombie else {
@@ -77,7 +77,7 @@ public final class ServerGroup: Sendable {
 
   public func log(_ name: String) -> String { "\(directory)/\(name).log" }
 
-  /// Ends all and removes their data, which lie in folders, and the logs where they are not kept.
+  /// Kills all processes and removes their data, and also their logs unless `keepingLogs` is set.
   public func stop(keepingLogs: Bool) throws {
     for (_, process) in processes { try process.signal(.kill) }
     for (_, process) in processes { _ = try process.wait() }
@@ -88,9 +88,9 @@ public final class ServerGroup: Sendable {
   }
 }
 
-/// The members of a store, etcd's or ours: the flags are the same.
+/// The members of an etcd or Keelson store, which accept the same flags.
 public struct StoreMembers: Sendable {
-  /// Where clients find them, `ADDRESS:PORT` each.
+  /// The client address of each member, as `ADDRESS:PORT`.
   public var endpoints: [String] { clientPorts.map { "127.0.0.1:\($0)" } }
   public let clientPorts: [UInt16]
   private let peerPorts: [UInt16]
@@ -101,7 +101,7 @@ public struct StoreMembers: Sendable {
     peerPorts = Array(ports.suffix(count))
   }
 
-  /// The arguments of one member, with its data below `directory`.
+  /// Returns the arguments of one member, with its data in `directory`.
   public func arguments(of member: Int, directory: String) -> [String] {
     let client = "http://127.0.0.1:\(clientPorts[member])"
     let peers = peerPorts.map { "http://127.0.0.1:\($0)" }
@@ -114,7 +114,7 @@ public struct StoreMembers: Sendable {
     ]
   }
 
-  /// All members as programs of Keelson.
+  /// Returns the commands that run all members with Keelson.
   public func commands(keelson: String, directory: String) -> [ServerGroup.Command] {
     clientPorts.indices.map {
       ServerGroup.Command(

@@ -1,6 +1,6 @@
 import Base
 
-/// Cells in columns, as wide as their longest.
+/// A text table whose columns are as wide as their longest cell.
 public struct Table {
   private var rows: [[String]]
 
@@ -33,7 +33,7 @@ public func padded(_ text: String, _ width: Int) -> String {
 
 public func seconds(_ duration: Duration) -> Double { Double(duration.nanoseconds) / 1e9 }
 
-/// `value` with so many digits behind the point, rounded.
+/// Formats `value`, rounded to a number of decimal places.
 public func decimal(_ value: Double, _ digits: Int = 2) -> String {
   guard value.isFinite, abs(value) < 1e15 else { return "-" }
   var scale = 1.0

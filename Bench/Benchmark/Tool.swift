@@ -1,7 +1,7 @@
 import Base
 import Linux
 
-/// A program of the host that a benchmark needs. The raw value is its Debian package.
+/// A host program that a benchmark needs. The raw value is its Debian package.
 public enum Tool: String, Sendable {
   case busybox = "busybox-static"
   case conmon
@@ -23,7 +23,7 @@ public enum Tool: String, Sendable {
   }
 }
 
-/// Runs a program to its end, and throws unless it succeeds. Its output goes to the file `log`.
+/// Runs a program to completion, and throws unless it succeeds. Its output goes to the file `log`.
 public func runToCompletion(_ program: String, _ arguments: [String], log: String) throws {
   let file = try Files.open(log, [.write, .create, .truncate])
   var specification = ProcessSpecification(program, arguments)

@@ -3,13 +3,13 @@ import Benchmark
 
 // Usage: swift build -c release --product keelson && swift run -c release apibench [flags]
 //
-// Starts a store (`--members`), an API server over HTTPS, a controller-manager, a scheduler and
-// hollow nodes from the built program, and measures what clients of the API server see. Beside each
-// figure stands the recorded one of Kubernetes 1.33 on a machine of two cores with raised client
-// limits and 10 fake nodes; those were not measured by this program.
+// Starts a store (`--members`), an API server over HTTPS, a controller manager, a scheduler and
+// hollow nodes from the built program, and measures the API server from a client's view. Each
+// result is shown with the recorded one of Kubernetes 1.33 (two cores, raised client limits, 10
+// fake nodes), which this program does not measure.
 //
-// Memory is the sum of the processes' proportional set sizes. All run one executable, so the sum of
-// their resident sets, printed beside it, counts that executable and its libraries once for each.
+// Memory is the sum of the processes' proportional set sizes. All run the same executable, so the
+// sum of their resident sets, which is also printed, counts it and its libraries once per process.
 
 @main
 enum APIBench {
@@ -17,7 +17,7 @@ enum APIBench {
     runBenchmark("apibench", run)
   }
 
-  /// Not on the main actor: what runs on the loop must not inherit it.
+  /// Nonisolated, so that tasks on the event loop do not inherit the main actor.
   private nonisolated static func run(_ arguments: [String]) throws -> Int32 {
     guard let plan = try BenchPlan(arguments) else { return 0 }
     let cluster = try APICluster("apibench", plan.control, members: plan.members)
@@ -27,7 +27,7 @@ enum APIBench {
   }
 }
 
-/// What the command line asks for.
+/// The command-line options of the benchmark.
 struct BenchPlan: Sendable {
   let control: ControlPlanePlan
   let members: Int
@@ -35,7 +35,7 @@ struct BenchPlan: Sendable {
   let requests: Int
   let definitions: Int
 
-  /// Nil where `--help` was all that was asked for.
+  /// Returns nil for `--help`.
   init?(_ arguments: [String]) throws {
     var flags = FlagSet(command: "apibench")
     flags.declare("members", .integer, default: "3", help: "number of store members")

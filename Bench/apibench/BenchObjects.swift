@@ -1,6 +1,6 @@
 import Base
 
-/// What is created.
+/// The manifests of the objects that the benchmark creates.
 enum BenchObjects {
   private static let container = """
     {"name":"main","image":"registry.k8s.io/pause:3.10",
@@ -26,8 +26,8 @@ enum BenchObjects {
   private static let running = Array(#""phase":"Running""#.utf8)
   private static let name = Array(#""name":"pod-"#.utf8)
 
-  /// The name of the pod that a watch's line shows as running. The line is not parsed: the clients
-  /// share two cores with what is measured.
+  /// Returns the pod's name if a watch line shows it as running. The line is not parsed, because
+  /// the clients share two cores with the servers under test.
   static func runningPod(_ line: Bytes) -> String? {
     let bytes = line.array
     guard offset(of: running, in: bytes) != nil, let start = offset(of: name, in: bytes) else {

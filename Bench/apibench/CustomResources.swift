@@ -5,7 +5,7 @@ import JSON
 import Linux
 import Synchronization
 
-/// Measures custom objects beside ConfigMaps, and what many definitions cost everybody else.
+/// Compares custom resources with ConfigMaps, and measures how many CRDs affect other requests.
 struct CustomResources {
   let plan: BenchPlan
   let cluster: APICluster
@@ -13,9 +13,10 @@ struct CustomResources {
   let loop: EventLoop
 
   private static let definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
-  /// Both kinds take turns in this many rounds, so that a noisy neighbour slows both alike.
+  /// The number of rounds in which both kinds alternate, so that a noisy neighbor slows both
+  /// equally.
   private static let rounds = 10
-  /// A ratio of two medians that is below this is taken for noise.
+  /// A ratio of two medians below this value is treated as noise.
   private static let noise = 1.2
 
   /// Returns whether everything was read back.
@@ -83,9 +84,9 @@ struct CustomResources {
     }
   }
 
-  // MARK: - Everybody else
+  // MARK: - Other requests
 
-  /// Compares watches and discovery, in turns, with those of a cluster without definitions.
+  /// Compares watches and discovery with those of a cluster without CRDs, in alternating rounds.
   private func measureOtherRequests(_ table: inout ResultsTable) async throws {
     let plain = try APICluster("apibench-plain", plan.control, members: plan.members)
     var times = [Times(), Times()]
@@ -112,7 +113,7 @@ struct CustomResources {
   }
 
   private struct Times {
-    /// Each lasts from a ConfigMap's POST to its event.
+    /// The times from a ConfigMap's POST to its watch event.
     var events: [Duration] = []
     var discoveries: [Duration] = []
   }
@@ -153,7 +154,7 @@ struct CustomResources {
     }
   }
 
-  /// The sum is of every process but the fake nodes.
+  /// Returns the total proportional set size of all processes except the hollow nodes.
   private func proportionalBytes() throws -> Int {
     try cluster.control.servers.usage().filter { $0.name != "agent" }
       .reduce(0) { $0 + Int($1.proportionalBytes) }
@@ -170,7 +171,7 @@ struct CustomResources {
       isMet: ratio <= ratioMax, target: decimal(ratioMax))
   }
 
-  // MARK: - Texts
+  // MARK: - Manifests
 
   /// Ten definitions share a group, as those of one operator do.
   private static func group(_ number: Int) -> String { "g\(number / 10).bench.example" }

@@ -4,7 +4,7 @@ import EventLoop
 import JSON
 import Linux
 
-/// One run: waits until the nodes are ready, measures, reads back, prints.
+/// One run of the benchmark: waits for the nodes, measures, verifies and prints the results.
 struct Measurement {
   private let plan: BenchPlan
   private let cluster: APICluster
@@ -16,7 +16,7 @@ struct Measurement {
     self.loop = loop
   }
 
-  /// Whether everything ended as it should.
+  /// Returns whether all checks passed.
   func run() async throws -> Bool {
     try await cluster.awaitNodes(on: loop)
     let client = try cluster.connect(on: loop)
@@ -41,7 +41,7 @@ struct Measurement {
     return hasPassed
   }
 
-  /// Fake nodes are no part of a control plane.
+  /// Adds the control plane's memory, which excludes the hollow nodes.
   private func addMemory(_ usage: [ProcessUsage], _ table: inout ResultsTable) {
     let control = usage.filter { $0.name != "agent" }
     let proportional = control.reduce(0) { $0 + $1.proportionalBytes } >> 20
@@ -97,7 +97,7 @@ struct Measurement {
 
   private struct Timing {
     let median: Duration
-    /// Of the API server, of each.
+    /// The API server's CPU time per request.
     let cpu: Duration
   }
 
@@ -113,10 +113,10 @@ struct Measurement {
     return Timing(median: times.sorted()[times.count / 2], cpu: cpu)
   }
 
-  /// The API server's CPU for each GET of many clients at once.
+  /// Returns the API server's CPU time per GET with many concurrent clients.
   private func concurrentGetCPU(_ path: String) async throws -> Duration {
     let clients = try (0..<plan.clients).map { _ in try cluster.connect(on: loop) }
-    // A handshake costs as much as many requests, and is not asked about.
+    // Connect first, because a handshake costs as much as many requests and is not being measured.
     for client in clients { _ = try await client.send("GET", "\(path)/c0") }
     let before = try cluster.serverCPU()
     try await withThrowingTaskGroup(of: Void.self) { group in
@@ -216,9 +216,9 @@ struct Measurement {
     return try await runningPods("bare", client) == pods
   }
 
-  // MARK: - Reading back
+  // MARK: - Verification
 
-  /// A fresh list, not the watch: so many run on nodes and are ready.
+  /// Lists the pods and returns how many are running and ready, or -1 if some are not.
   private func runningPods(_ namespace: String, _ client: APIConnection) async throws -> Int {
     let found = try await client.list("/api/v1/namespaces/\(namespace)/pods")
     let running = found.count { pod in
@@ -238,7 +238,7 @@ struct Measurement {
   }
 
   private static func parsed(_ line: Bytes) -> JSONValue {
-    // The phase then reports that it reached nothing.
+    // After a parse error, the phase times out and reports that.
     (try? JSONValue(parsing: line)) ?? .null
   }
 }

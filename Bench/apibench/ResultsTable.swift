@@ -1,7 +1,7 @@
 import Base
 import Benchmark
 
-/// The figures side by side with those that are wanted and with Kubernetes'.
+/// A table of results, with their targets and the recorded results of Kubernetes.
 struct ResultsTable {
   private var table = Table(["", "Keelson", "target", "", "Kubernetes 1.33 (recorded)"])
 
@@ -11,14 +11,13 @@ struct ResultsTable {
     table.add([label, value, target, isMet ? "met" : "not met", kubernetes])
   }
 
-  /// A time: half of Kubernetes' is wanted.
+  /// Adds a time, whose target is half of the time of Kubernetes.
   mutating func add(_ label: String, _ time: Double, _ unit: String, kubernetes: Double) {
     add(
       label, "\(decimal(time)) \(unit)", kubernetes: "\(decimal(kubernetes, 1)) \(unit)",
       isMet: time <= kubernetes / 2, target: "\(decimal(kubernetes / 2)) \(unit)")
   }
 
-  /// A figure that nothing is wanted of.
   mutating func addWithoutTarget(_ label: String, _ value: String) {
     table.add([label, value, "", "", ""])
   }

@@ -4,11 +4,11 @@ import EventLoop
 import Linux
 import StoreClient
 
-/// Follows a namespace's pods by a watch, and notes when each is first seen with a node.
+/// Watches a namespace's pods, and records when each is first seen bound to a node.
 actor BindWatch: LoopActor {
   nonisolated let loop: EventLoop
   private let prefix: Bytes
-  /// By the pods' names.
+  /// The bind times by pod name.
   private(set) var times: [String: Instant] = [:]
 
   private static let nodeField = Bytes(#""nodeName":"#)
@@ -18,7 +18,7 @@ actor BindWatch: LoopActor {
     prefix = Bytes("/registry/pods/\(namespace)/")
   }
 
-  /// Returns once so many pods are bound.
+  /// Watches until `count` pods are bound.
   func follow(_ client: StoreClient, from revision: Int64, until count: Int) async throws {
     let end = Bytes(prefix.array.dropLast() + [UInt8(ascii: "0")])
     for try await batch in client.watch(
@@ -37,7 +37,8 @@ actor BindWatch: LoopActor {
 }
 
 extension Bytes {
-  /// Parsing each pod instead would take the processors from what is measured.
+  /// Searches for a byte string. Parsing each pod instead would take CPU from the servers under
+  /// test.
   func contains(_ part: Bytes) -> Bool {
     var start = 0
     while let found = firstOffset(from: start, where: { $0 == part[1] }) {

@@ -3,10 +3,10 @@ import Benchmark
 
 // Usage: swift build -c release --product keelson && swift run -c release controlbench [flags]
 //
-// Starts a store of three members, a controller-manager, a scheduler and hollow nodes from the
-// built program, and measures how long pods take from being applied to all running. Beside the
-// times stand the recorded ones of Kubernetes 1.33 with raised client limits on a machine of two
-// cores; they were not measured by this program.
+// Starts a store of three members, a controller manager, a scheduler and hollow nodes from the
+// built program, and measures the time from applying pods until all are running. Each time is shown
+// with the recorded one of Kubernetes 1.33 (two cores, raised client limits), which this program
+// does not measure.
 //
 // Then each further kind of workload gets a fresh cluster with an API server. To compare
 // Keelson with Kubernetes in one run, use Bench/costbench/run.
@@ -19,7 +19,7 @@ enum ControlBench {
     runBenchmark("controlbench", run)
   }
 
-  /// Not on the main actor: what runs on the loop must not inherit it.
+  /// Nonisolated, so that tasks on the event loop do not inherit the main actor.
   private nonisolated static func run(_ arguments: [String]) throws -> Int32 {
     guard let plan = try BenchPlan(arguments) else { return 0 }
     var status: Int32 = 0
@@ -68,7 +68,7 @@ enum ControlBench {
   }
 }
 
-/// What the command line asks for.
+/// The command-line options of the benchmark.
 struct BenchPlan: Sendable {
   enum Part: String {
     case workloads, planner, scale
@@ -81,7 +81,7 @@ struct BenchPlan: Sendable {
   let writers: Int
   let workloads: [(ControlBenchWorkload, size: Int)]
 
-  /// Nil where `--help` was all that was asked for.
+  /// Returns nil for `--help`.
   init?(_ arguments: [String]) throws {
     var flags = FlagSet(command: "controlbench")
     flags.declare(

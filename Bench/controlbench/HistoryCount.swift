@@ -3,8 +3,8 @@ import EtcdAPI
 import JSON
 import StoreClient
 
-/// What the store's history says of each pod from its creation until it ran: how many revisions
-/// wrote something of it, and how many bytes.
+/// Counts the revisions and bytes that were written for each pod from its creation until it was
+/// running.
 struct HistoryCount {
   private var revisions: [String: Set<Int64>] = [:]
   private var bytes: [String: Int] = [:]
@@ -44,7 +44,7 @@ struct HistoryCount {
       if object["status"]?["phase"]?.string == "Running" { isRunning.insert(parts[3]) }
       return
     case ("registry", "events") where parts.count == 4 && parts[2] == namespace:
-      // Events of a pod are named after it, with a dot and a number behind.
+      // The name of a pod's Event is the pod's name, a dot and a number.
       name = parts[3].lastIndex(of: ".").map { String(parts[3][..<$0]) }
     case ("nodes", _): name = parts.last.flatMap { uids[$0] }
     default: name = nil
@@ -60,7 +60,7 @@ struct HistoryCount {
 
   var revisionsMax: Int { isRunning.map { revisions[$0]?.count ?? 0 }.max() ?? 0 }
 
-  /// Bytes written per byte of the pod as it ran, the worst and the mean of all pods.
+  /// The bytes written relative to the size of the running pod: the worst and the mean of all pods.
   var bytesRatios: (worst: Double, mean: Double) {
     let ratios = isRunning.compactMap { name -> Double? in
       guard let final = finalBytes[name], final > 0, let written = bytes[name] else { return nil }

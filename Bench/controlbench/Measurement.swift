@@ -8,7 +8,8 @@ import Objects
 import ReconcilerKit
 import StoreClient
 
-/// One run: waits until the nodes are ready, applies, waits by watch, reads back, prints.
+/// One run of the benchmark: waits for the nodes, applies objects, watches them, verifies and
+/// prints the results.
 struct Measurement {
   private let plan: BenchPlan
   private let control: ControlPlane
@@ -22,7 +23,7 @@ struct Measurement {
     client = try StoreClient(endpoints: control.endpoints, loop: loop)
   }
 
-  /// Whether everything ended as it should.
+  /// Returns whether all checks passed.
   func run() async throws -> Bool {
     try await control.awaitNodes(client)
     var writer = try ObjectWriter(control, loop: loop)
@@ -47,7 +48,7 @@ struct Measurement {
 
   private func barePods(_ writer: ObjectWriter) async throws -> Bool {
     let writers = try (0..<plan.writers).map { _ in
-      // Each with a connection of its own.
+      // Each writer has its own connection.
       writer.with(try StoreClient(endpoints: control.endpoints, loop: loop))
     }
     let first = try await revision() + 1
@@ -133,7 +134,7 @@ struct Measurement {
         try await writer.write(.update(from: object, to: desired))
         break
       } catch BenchError.checkFailed {
-        // Its status was written meanwhile: read it again.
+        // The status was updated concurrently, so read the object again.
         continue
       }
     }
@@ -141,7 +142,7 @@ struct Measurement {
     return Machine.now() - start
   }
 
-  /// Runs `body` while the tally follows, within the limit.
+  /// Runs `body` while the tally watches the pods, within the timeout.
   private func whileWatching<Value: Sendable>(
     _ tally: PodTally, from revision: Int64, _ body: () async throws -> Value
   ) async throws -> Value {
@@ -152,7 +153,7 @@ struct Measurement {
       do {
         try await Task.sleep(for: control.plan.timeout)
       } catch {
-        // The body ended in time.
+        // The body finished in time.
         return
       }
       await tally.fail(
@@ -171,7 +172,7 @@ struct Measurement {
     try await client.range(RangeRequest(key: Bytes("/none"))).header?.revision ?? 0
   }
 
-  /// A fresh list, not the watch: so many pods are there, and all run on nodes that have them.
+  /// Lists the pods, and returns whether there are `expected` pods and all are running on nodes.
   private func readBack(_ namespace: String, expected: Int) async throws -> Bool {
     let found = try await client.range(
       RangeRequest(

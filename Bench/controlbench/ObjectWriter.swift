@@ -9,7 +9,8 @@ import ReconcilerKit
 import Registry
 import StoreClient
 
-/// Writes API objects as an administrator's command does: through the registry, in Txns of its own.
+/// Writes API objects through the registry directly to the store, as an administrator's command
+/// does.
 struct ObjectWriter: Sendable {
   private var client: StoreClient
   private var view: ClusterView
@@ -20,14 +21,14 @@ struct ObjectWriter: Sendable {
     view = ClusterView()
   }
 
-  /// The same, through another client.
+  /// Returns a copy that uses another client.
   func with(_ client: StoreClient) -> ObjectWriter {
     var other = self
     other.client = client
     return other
   }
 
-  /// The view that admission needs: the namespace as it stands.
+  /// Loads a namespace into the view, because admission needs it.
   mutating func load(namespace name: String) async throws {
     guard let namespace = try await read(ObjectKey(.namespace, name: name)) else {
       throw BenchError.checkFailed("namespace \(name) does not exist")
@@ -45,7 +46,7 @@ struct ObjectWriter: Sendable {
       modRevision: entry.modRevision)
   }
 
-  /// The revision of the write.
+  /// Performs the write and returns its revision.
   @discardableResult
   func write(_ intent: Intent) async throws -> Int64 {
     var context = PlanContext(
@@ -77,7 +78,7 @@ struct ObjectWriter: Sendable {
   }
 }
 
-/// What is applied.
+/// The manifests of the objects that the benchmark applies.
 enum BenchObjects {
   static func namespace(_ name: String) throws -> JSONObject {
     try object(#"{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"\#(name)"}}"#)

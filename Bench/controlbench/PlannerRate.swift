@@ -6,9 +6,10 @@ import Objects
 import ReconcilerKit
 import Reconcilers
 
-/// Times the scheduler's pure part: its index follows new pods, plans them, and follows the binds.
+/// Times the scheduling algorithm without I/O: indexing new pods, planning them and indexing the
+/// binds.
 struct PlannerRate {
-  /// A template says which other pods the pods of a run take into account.
+  /// The scheduling constraints of the pods in a run.
   enum Template: String, CaseIterable {
     case plain = "no constraints"
     case spread = "zone topology spread"
@@ -23,7 +24,8 @@ struct PlannerRate {
 
   private static let podsPerPlan = 500
 
-  /// Prints the time for a pod on a tenth of the nodes and on all. Returns whether all were placed.
+  /// Prints the time per pod with a tenth of the nodes and with all. Returns whether all pods were
+  /// scheduled.
   static func report(nodes: Int, pods: Int) throws -> Bool {
     printLine("scheduling algorithm only, with all pods from one template")
     var hasPassed = true
@@ -97,7 +99,7 @@ struct PlannerRate {
     }
   }
 
-  /// Only the index's part is timed. The view is the informers'.
+  /// Stores an object. Only the index update is timed, because informers maintain the view.
   private mutating func put(_ key: ObjectKey, _ json: JSONObject) {
     revision += 1
     let object = StoredObject(

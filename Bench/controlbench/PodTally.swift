@@ -5,7 +5,7 @@ import JSON
 import Linux
 import StoreClient
 
-/// Follows a namespace's pods by a watch and tells when so many of them run.
+/// Watches a namespace's pods, and signals when a given number of them are ready.
 actor PodTally: LoopActor {
   nonisolated let loop: EventLoop
   private let prefix: Bytes
@@ -19,7 +19,7 @@ actor PodTally: LoopActor {
     prefix = Bytes("/registry/pods/\(namespace)/")
   }
 
-  /// Ends with the task that runs it.
+  /// Watches the pods until the task is cancelled.
   func follow(_ client: StoreClient, from revision: Int64) async {
     var end = prefix.array
     end[end.count - 1] += 1
@@ -62,7 +62,7 @@ actor PodTally: LoopActor {
     waiter.1.resume()
   }
 
-  /// Returns once so many pods run and are ready, and no other exists.
+  /// Returns once exactly `count` pods exist and all are ready.
   func wait(forReady count: Int) async throws {
     if let failure { throw failure }
     try await withCheckedThrowingContinuation { continuation in
@@ -71,7 +71,7 @@ actor PodTally: LoopActor {
     }
   }
 
-  /// Gives up what is waited for.
+  /// Fails the pending wait.
   func fail(_ error: any Error) {
     waiter?.1.resume(throwing: error)
     waiter = nil

@@ -8,7 +8,7 @@ import ReconcilerKit
 import StoreClient
 
 /// Measures the scheduler in a large cluster, from a pod's creation to its bind in the store. The
-/// pods also go to their hollow nodes and run, on the same processors.
+/// pods also run on their hollow nodes, using the same processors.
 struct ScaleMeasurement: Sendable {
   private let control: ControlPlane
   private let loop: EventLoop
@@ -22,8 +22,8 @@ struct ScaleMeasurement: Sendable {
     client = try StoreClient(endpoints: control.endpoints, loop: loop)
   }
 
-  /// Creates nine tenths of the pods at once, and the rest at a steady rate. Returns whether all
-  /// run at the end.
+  /// Creates 90% of the pods in a burst, and the rest at a steady rate. Returns whether all are
+  /// running at the end.
   func run(pods: Int) async throws -> Bool {
     try await control.awaitNodes(client)
     printLine("\(pods) pods on \(control.plan.nodes) hollow nodes")
@@ -47,8 +47,8 @@ struct ScaleMeasurement: Sendable {
     return true
   }
 
-  /// Returns the time until the last pod was bound, and each pod's wait, in rising order. A wait
-  /// begins when its pod was due, so that a slow creation counts too.
+  /// Returns the time until the last pod was bound, and each pod's latency in ascending order. A
+  /// latency starts when the pod was due, so that a slow creation counts too.
   private func schedule(
     _ count: Int, in namespace: String, interval: Duration
   ) async throws -> (all: Duration, waits: [Duration]) {
@@ -83,7 +83,7 @@ struct ScaleMeasurement: Sendable {
     return ((times.values.max() ?? start) - start, waits.sorted())
   }
 
-  /// Reads all pods anew, and seldom, since that is work for the store too.
+  /// Polls all pods, infrequently because that also loads the store.
   private func awaitRunning(_ count: Int) async throws {
     try await control.wait(interval: .seconds(5)) {
       let phase = Bytes(#""phase":"Running""#)

@@ -4,8 +4,8 @@ import EventLoop
 import JSON
 import Linux
 
-/// Times one workload on a fresh cluster, from the first request until a watch shows the status
-/// that its user waits for. Then it reads the pods back.
+/// Times one workload on a new cluster, from the first request until a watch shows the expected
+/// status. Then it verifies the pods.
 struct WorkloadMeasurement {
   private let cluster: APICluster
   private let size: Int
@@ -16,7 +16,7 @@ struct WorkloadMeasurement {
   private static let core = "/api/v1/namespaces/default"
   private static let apps = "/apis/apps/v1/namespaces/default"
 
-  /// Waits until the cluster can run pods and has come to rest.
+  /// Waits until the cluster can run pods and is idle.
   init(_ cluster: APICluster, size: Int, writers: Int, loop: EventLoop) async throws {
     self.cluster = cluster
     self.size = size
@@ -34,7 +34,7 @@ struct WorkloadMeasurement {
     }
   }
 
-  /// Returns whether everything ended as it should.
+  /// Returns whether all checks passed.
   func run(_ workload: ControlBenchWorkload) async throws -> Bool {
     printLine("\(size) \(workload.size.meaning); \(cluster.control.plan.nodes) nodes in total")
     switch workload {
@@ -81,7 +81,7 @@ struct WorkloadMeasurement {
     return try await readBack(size, "Succeeded") { $0["metadata"]?["labels"]?["job-name"] }
   }
 
-  /// Usage doubles just after the autoscaler has looked, so this is its slowest reaction.
+  /// Usage doubles just after the autoscaler has polled, so this measures its slowest reaction.
   private func autoscaler() async throws -> Bool {
     let path = Self.apps + "/deployments"
     let autoscalers = "/apis/autoscaling/v1/namespaces/default/horizontalpodautoscalers"
@@ -136,8 +136,8 @@ struct WorkloadMeasurement {
     await watcher.close()
   }
 
-  /// Returns whether a fresh list has just so many pods, all in the phase, and each in a place of
-  /// its own.
+  /// Returns whether a new list has exactly `count` pods, all in `phase` and with distinct
+  /// `identity` values.
   private func readBack(
     _ count: Int, _ phase: String, identity: (JSONValue) -> JSONValue?
   ) async throws -> Bool {

@@ -5,8 +5,8 @@ import Linux
 
 // Usage: swift run -c release httpbench
 //
-// CPU of one unary gRPC call at the server's end of HTTP/2, without sockets: 256-byte request,
-// 30-byte answer, 16 calls per read.
+// Measures the server's CPU time for one unary gRPC call over HTTP/2, without sockets: a 256-byte
+// request, a 30-byte response and 16 calls per read.
 
 @main
 enum HTTPBench {
@@ -24,7 +24,7 @@ enum HTTPBench {
     case deadline = "indexed header fields and a new grpc-timeout per call (Go with deadlines)"
   }
 
-  /// Reads of many calls each, as one client would send them.
+  /// Returns the bytes that one client would send, as socket reads of many calls each.
   static func requests(_ style: RequestStyle, reads: Int, calls: Int) -> [Bytes] {
     var client = BlockWriter(style: style)
     let message = Bytes([0, 0, 0, 1, 0] + [UInt8](repeating: 7, count: 256))
@@ -39,13 +39,13 @@ enum HTTPBench {
     }
   }
 
-  /// Header blocks of one client after another.
+  /// Encodes the consecutive header blocks of one client.
   struct BlockWriter {
     let style: RequestStyle
     private let fields = GRPCRequest.headers(
       path: "/etcdserverpb.KV/Put", authority: "127.0.0.1:2379", scheme: "http")
-    /// Fields stored since the whole section was; it is stored again before its indices need two
-    /// bytes.
+    /// The fields added to the HPACK table since all headers were stored. They are stored again
+    /// before their indexes need two bytes.
     private var newerFields: Int?
 
     init(style: RequestStyle) {
@@ -60,7 +60,7 @@ enum HTTPBench {
         self.newerFields = 0
         return block.take()
       }
-      // The last field stored has index 62, the first one that and five.
+      // The last field stored has index 62, and the first has index 67.
       for position in 0..<6 { block.write(UInt8(0x80 + 62 + newerFields + 5 - position)) }
       if style == .deadline {
         store(HeaderField("grpc-timeout", Bytes("\(4_000_000 + newerFields)u")), in: &block)
@@ -89,7 +89,7 @@ enum HTTPBench {
     buffer.write(payload)
   }
 
-  /// Nanoseconds of this thread's CPU per call.
+  /// Returns this thread's CPU time per call, in nanoseconds.
   static func measure(_ style: RequestStyle) -> Double {
     let input = requests(style, reads: 2000, calls: 16)
     var connection = HTTP2Connection(role: .server)

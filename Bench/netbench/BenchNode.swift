@@ -7,7 +7,7 @@ import NetworkModel
 import Objects
 import StoreClient
 
-/// Makes this process's fresh namespaces a node with a store, and runs programs in them.
+/// Sets up this process's new namespaces as a node with a store, and runs programs in them.
 struct BenchNode {
   let plan: BenchPlan
   let directory: String
@@ -16,7 +16,7 @@ struct BenchNode {
   private let client: StoreClient
 
   static let address = "192.0.2.1"
-  /// An emulated machine needs minutes for the largest loads.
+  /// The timeout. An emulated machine needs minutes for the largest loads.
   static let timeout = Duration.seconds(600)
 
   init(_ plan: BenchPlan, directory: String) throws {
@@ -29,7 +29,7 @@ struct BenchNode {
       store.commands(keelson: plan.keelson, directory: directory), directory: directory)
     endpoint = store.endpoints[0]
     client = try StoreClient(endpoints: store.endpoints, loop: loop)
-    // `ip netns` keeps its names there.
+    // `ip netns` stores its names in /run.
     try run(.mount, "-t tmpfs run /run")
     try run(.ip, "address add \(Self.address) dev lo")
     try wait(for: "the store to respond") { [client] in
@@ -43,7 +43,7 @@ struct BenchNode {
 
   // MARK: - The store
 
-  /// Writes the records of so many Services, as the reconciler `network` would.
+  /// Writes the records of `count` Services, as the `network` reconciler would.
   func createServices(_ count: Int) throws -> [BenchService] {
     let services = (0..<count).map(BenchService.init)
     for start in stride(from: 0, to: count, by: 64) {
@@ -52,7 +52,7 @@ struct BenchNode {
     return services
   }
 
-  /// Writes records in one Txn, and returns the times at which it was sent and answered.
+  /// Writes records in one transaction, and returns the times of the request and the response.
   @discardableResult
   func write(_ records: [NetworkChange]) throws -> (sent: Instant, answered: Instant) {
     var request = TxnRequest()
@@ -93,7 +93,8 @@ struct BenchNode {
     return process
   }
 
-  /// Runs a tool to its end and returns its output. `arguments` are split at spaces; `more` are not.
+  /// Runs a tool to completion and returns its output. `arguments` is split at spaces; `more` is
+  /// not.
   @discardableResult
   func run(_ tool: Tool, _ arguments: String, _ more: String...) throws -> Bytes {
     let log = "\(directory)/\(tool).log"
@@ -112,7 +113,7 @@ struct BenchNode {
     }
   }
 
-  /// Throws unless a tool has found in the kernel exactly the paths of these Services.
+  /// Throws unless the paths that a tool found in the kernel are exactly those of these Services.
   func check(_ found: [String], readBy tool: Tool, against services: [BenchService]) throws {
     let expected = services.flatMap(\.paths)
     guard found.count == expected.count, Set(found) == Set(expected) else {

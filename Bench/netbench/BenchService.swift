@@ -19,7 +19,7 @@ struct BenchService {
     pods = (0..<5).map { IPv4Address(bits: 0x0A80_0100 + UInt32(8 * number + $0)) }
   }
 
-  /// Exchanges the first pod for a spare one, or back.
+  /// Replaces the first pod with a spare one, or the reverse.
   mutating func replaceOnePod() { pods[0] = IPv4Address(bits: pods[0].bits ^ 7) }
 
   var record: NetworkChange {

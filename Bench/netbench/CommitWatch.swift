@@ -3,7 +3,7 @@ import EventLoop
 import Linux
 import Netlink
 
-/// Notes when the kernel announces a transaction of nftables, as `nft monitor` sees it.
+/// Records when the kernel announces an nftables transaction, as `nft monitor` does.
 final class CommitWatch: EventSource {
   private let socket: NetlinkSocket
   private let loop: EventLoop
@@ -21,7 +21,7 @@ final class CommitWatch: EventSource {
     try loop.register(socket.rawValue, .readable, self)
   }
 
-  /// Returns the time of the commit that follows the last call, or nil if none comes.
+  /// Returns the time of the next commit since the previous call, or nil on timeout.
   func next() throws -> Instant? {
     _ = loop.run(atMost: BenchNode.timeout) { outcome != nil }
     return try outcome.take()?.get()

@@ -4,7 +4,7 @@ import Linux
 import NetworkModel
 import Objects
 
-/// Measures how many questions for the Services' names the name server's one thread answers.
+/// Measures the rate at which the single-threaded DNS server resolves Service names.
 struct DNSRate {
   let node: BenchNode
 
@@ -38,7 +38,7 @@ struct DNSRate {
 
     var hasNoErrors: Bool { self["NOERROR"].map { $0 == self["Queries completed:"] } ?? false }
 
-    /// Returns the number behind a label.
+    /// Returns the number after a label.
     subscript(label: String) -> Double? {
       guard let range = text.firstRange(of: label) else { return nil }
       return text[range.upperBound...].split(whereSeparator: \.isWhitespace).first.flatMap(

@@ -12,7 +12,7 @@ struct IPVSCosts {
     let proxyCPU = try ProcessUsage.exactCPU(of: proxy.pid)
     try proxy.signal(.terminate)
     try node.check(paths(in: node.run(.ipvsadm, "-S -n")), readBy: .ipvsadm, against: services)
-    // All namespaces share one hash table of services, and ipvsadm is to find it empty too.
+    // All namespaces share one hash table of services, which must be empty for ipvsadm too.
     try node.run(.ipvsadm, "--clear")
     let reference = try restore(services)
 
@@ -42,7 +42,7 @@ struct IPVSCosts {
     specification.descriptors = [input.rawValue, 1, 2]
     let process = try Process.spawn(specification)
     try input.close()
-    // The accounts of a process can be read until it is reaped.
+    // A process's CPU time can be read until it is reaped.
     try node.wait(for: "ipvsadm") { try ProcessStatus.read(pid: process.pid)?.isZombie == true }
     let cpu = try ProcessUsage.exactCPU(of: process.pid)
     let saved = try node.run(.ip, "netns exec reference", ipvsadm, "-S", "-n")

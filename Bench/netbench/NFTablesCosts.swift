@@ -4,7 +4,7 @@ import EventLoop
 import JSON
 import Linux
 
-/// Measures a whole load and single changes on nftables, with a tenth of the Services and with all.
+/// Measures a full load and single changes with nftables, for a tenth of the Services and for all.
 struct NFTablesCosts {
   let node: BenchNode
 
@@ -22,7 +22,7 @@ struct NFTablesCosts {
       let load = try ProcessUsage.exactCPU(of: proxy.pid)
       let (toKernel, toResponse) = try change(&services)
       let perChange = (try ProcessUsage.exactCPU(of: proxy.pid) - load) / toKernel.count
-      // Ended first, the proxy cannot repair anything while nft reads.
+      // Stop the proxy first, so that it cannot repair anything while nft reads.
       try proxy.signal(.terminate)
       _ = try proxy.wait()
       let paths = try pathsInKernel()
@@ -39,7 +39,8 @@ struct NFTablesCosts {
     table.show()
   }
 
-  /// Returns the sorted times from sending a Txn to the kernel's commit, and to the store's answer.
+  /// Returns the sorted times from sending a transaction to the kernel's commit, and to the store's
+  /// response.
   private func change(
     _ services: inout [BenchService]
   ) throws -> (toKernel: [Duration], toAnswer: [Duration]) {

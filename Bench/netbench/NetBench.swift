@@ -5,15 +5,16 @@ import Linux
 // Usage: swift build -c release --product keelson && swift run -c release netbench [flags]
 //
 // Measures `keelson proxy` and `keelson dns` on a store of one member, without TLS. It needs root.
-// Network policies are measured on a whole cluster of `keelson up`, which needs runc and busybox.
-// Each part runs in network, mount and process namespaces of its own, and foreign tools check what
-// was measured. If this kernel has no IPVS, that part can run under Debian's:
+// Network policies are measured on a full cluster of `keelson up`, which needs runc and busybox.
+// Each part runs in its own network, mount and process namespaces, and third-party tools verify the
+// results. If this kernel has no IPVS, that part can run under Debian's kernel:
 //
 //     Tests/EndToEnd/network/second_kernel.py .build/release/netbench --parts ipvs
 
 @main
 enum NetBench {
-  /// Names the part for the copy of this program that runs within the namespaces.
+  /// The variables that pass the part and the directory to the copy of this program inside the
+  /// namespaces.
   private static let partVariable = "NETBENCH_PART"
   private static let directoryVariable = "NETBENCH_FOLDER"
 
@@ -21,7 +22,7 @@ enum NetBench {
     runBenchmark("netbench", run)
   }
 
-  /// Not on the main actor: what runs on the loop must not inherit it.
+  /// Nonisolated, so that tasks on the event loop do not inherit the main actor.
   private nonisolated static func run(_ arguments: [String]) throws -> Int32 {
     guard let plan = try BenchPlan(arguments) else { return 0 }
     guard Machine.processID == 1, let directory = Machine.environmentValue(directoryVariable),
@@ -38,7 +39,8 @@ enum NetBench {
     return 0
   }
 
-  /// A part is the first process of its namespaces, so all that it starts or makes ends with it.
+  /// Runs each part as the first process of new namespaces, so that everything it creates ends with
+  /// it.
   private nonisolated static func runIsolated(
     _ plan: BenchPlan, _ arguments: [String]
   ) throws -> Int32 {
@@ -77,7 +79,7 @@ struct BenchPlan {
     case nftables, throughput, dns, policies, ipvs
   }
 
-  /// Fails if `--help` was all that was asked for.
+  /// Returns nil for `--help`.
   init?(_ arguments: [String]) throws {
     var flags = FlagSet(command: "netbench")
     flags.declare(

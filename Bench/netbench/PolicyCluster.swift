@@ -15,7 +15,8 @@ struct PolicyCluster {
   private static let pods = "/api/v1/namespaces/default/pods"
   private static let policies = "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies"
 
-  /// Runs `body` with a new cluster, and removes that, since its control groups would outlive us.
+  /// Runs `body` with a new cluster, and then removes it, because its control groups would outlive
+  /// this process.
   static func with(_ node: BenchNode, _ body: (PolicyCluster) throws -> Void) throws {
     let directory = node.directory + "/cluster"
     func keelson(_ arguments: String...) throws {
@@ -42,14 +43,14 @@ struct PolicyCluster {
     let credentials = TLSCredentials(certificateFile: user + ".crt", privateKeyFile: user + ".key")
     let tls = try TLSContext(
       .client(credentials, trustedFile: directory + "/pki/api-ca.crt", protocols: ["http/1.1"]))
-    // Nobody else is in this network to take the usual port.
+    // The default port is free, because this network namespace is private.
     api = try APIConnection(to: SocketAddress(.loopbackV4, port: 6443), tls: tls, loop: node.loop)
     try node.wait(for: "the default service account") {
       try call("GET", "/api/v1/namespaces/default/serviceaccounts")["items"]?[0] != nil
     }
   }
 
-  /// Starts a pod and returns its address. `ip netns` then knows its network by its name.
+  /// Starts a pod and returns its address. Its network namespace gets the pod's name in `ip netns`.
   func startPod(_ name: String) throws -> String {
     var pod = try createPod(name, scheduler: "default-scheduler")
     try node.wait(for: "the pod \(name)") {
@@ -62,7 +63,7 @@ struct PolicyCluster {
     return pod["status"]?["podIP"]?.string ?? ""
   }
 
-  /// Makes a pod that has an address and runs nowhere. To this node it is one of another node.
+  /// Creates a pod that has an address but does not run. To this node it is a pod of another node.
   func addRemotePod(_ name: String, at address: String) throws {
     _ = try createPod(name, scheduler: "nobody")
     try call("PATCH", "\(Self.pods)/\(name)/status", ["status": ["podIP": .string(address)]])

@@ -3,10 +3,11 @@ import Benchmark
 import JSON
 import Linux
 
-/// Measures what network policies cost a stream, and what a changed label costs a whole cluster.
+/// Measures the effect of network policies on TCP throughput, and the cluster's CPU cost of a label
+/// change.
 ///
-/// Each policy lets the pods of one team talk with those that are labelled `guarded`. So all of
-/// them are in force on the node as long as one of its pods has that label, and none otherwise.
+/// Each policy lets the pods of one team communicate with pods labelled `guarded`. All policies are
+/// therefore enforced on the node if one of its pods has that label, and none otherwise.
 struct PolicyCosts {
   let node: BenchNode
 
@@ -33,7 +34,7 @@ struct PolicyCosts {
     }
   }
 
-  /// The names sort as their numbers do.
+  /// Returns a team name. The names sort in numeric order.
   private static func team(_ number: Int) -> String { "team-\(1000 + number % policies)" }
 
   private func addPods(to cluster: PolicyCluster) throws {
@@ -74,7 +75,7 @@ struct PolicyCosts {
     }
   }
 
-  /// The two take turns, so that a busy moment of the machine does not hit one alone.
+  /// Alternates between both cases, so that a load spike on the machine affects both.
   private func compareStreams(in cluster: PolicyCluster, to server: IPEndpoint) throws {
     func rate(guarded: Bool) throws -> Double {
       try setGuarded(guarded, in: cluster)
@@ -116,7 +117,7 @@ struct PolicyCosts {
     table.show()
   }
 
-  /// Makes one change after the other, each as soon as the kernel has the last.
+  /// Applies the changes sequentially, each as soon as the kernel has committed the previous one.
   private func costs(in cluster: PolicyCluster, baseline: Duration, of change: (Int) throws -> Void)
     throws -> [String]
   {

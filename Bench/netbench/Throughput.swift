@@ -3,10 +3,11 @@ import Benchmark
 import JSON
 import Linux
 
-/// Compares one TCP stream from pod to pod with the same stream through a Service of a full table.
+/// Compares a direct TCP stream between pods with the same stream through a Service in a full
+/// table.
 struct Throughput {
   let node: BenchNode
-  /// With both ends on one core, the rate tells CPU time and not where the scheduler has put them.
+  /// Whether both ends run on one core, so that the rate reflects CPU time and not CPU placement.
   var sharesCore = false
 
   private static let rounds = 3
@@ -19,7 +20,7 @@ struct Throughput {
     try node.write([service.slice])
     _ = try node.startProxy(mode: "auto")
 
-    // The two take turns, so that a busy moment of the machine does not hit one alone.
+    // Alternate between both cases, so that a load spike on the machine affects both.
     let rates = try (0..<Self.rounds).map { _ in
       try (direct: rate(to: service.backends[0]), served: rate(to: service.frontend))
     }
@@ -33,7 +34,7 @@ struct Throughput {
     table.show()
   }
 
-  /// Makes a namespace behind a routed pair of veths, as the agent does for a pod.
+  /// Creates a network namespace with a routed veth pair, as the agent does for a pod.
   private func addPod(_ name: String, at address: IPv4Address) throws {
     let commands = [
       "netns add \(name)", "link add \(name) up type veth peer name eth0 netns \(name)",
@@ -44,7 +45,7 @@ struct Throughput {
     for command in commands { try node.run(.ip, command) }
   }
 
-  /// Returns the bits that the server has received in a second.
+  /// Returns the bits per second that the server received.
   func rate(to target: IPEndpoint) throws -> Double {
     let iperf = try Tool.iperf3.path()
     let pinning = sharesCore ? ["taskset", "--cpu-list", "0"] : []

@@ -6,20 +6,21 @@ import Linux
 // Usage: swift build -c release --product keelson && swift run -c release podbench [flags]
 //
 // Measures real containers on one node of `keelson up`: the time from a pod's creation to Ready,
-// the cost of idle pods, and the cost of an exec probe. Beside each figure stands that of runc or
-// conmon alone, from the same run. It needs root, and runs in network, mount and process namespaces
-// of its own.
+// the cost of idle pods, and the cost of an exec probe. Each result is shown with that of runc or
+// conmon alone, from the same run. It needs root, and runs in its own network, mount and process
+// namespaces.
 
 @main
 enum PodBench {
-  /// Names the run's folder for the copy of this program that runs within the namespaces.
+  /// The variable that passes the run's directory to the copy of this program inside the
+  /// namespaces.
   private static let directoryVariable = "PODBENCH_FOLDER"
 
   static func main() {
     runBenchmark("podbench", run)
   }
 
-  /// Not on the main actor: what runs on the loop must not inherit it.
+  /// Nonisolated, so that tasks on the event loop do not inherit the main actor.
   private nonisolated static func run(_ arguments: [String]) throws -> Int32 {
     guard let plan = try BenchPlan(arguments) else { return 0 }
     guard let directory = Machine.environmentValue(directoryVariable) else {
@@ -83,7 +84,7 @@ struct BenchPlan: Sendable {
   let keelson: String
   let parent: String
 
-  /// Fails if `--help` was all that was asked for.
+  /// Returns nil for `--help`.
   init?(_ arguments: [String]) throws {
     var flags = FlagSet(command: "podbench")
     flags.declare("members", .integer, default: "3", help: "number of store members")

@@ -9,7 +9,8 @@ import Linux
 struct StartedPod: Sendable {
   let name: String
   let directory: String
-  /// From just before its creation was asked for until the watch told of it.
+  /// The times from just before the create request until the watch reported the pod as bound and as
+  /// Ready.
   let bound: Duration
   let ready: Duration
 
@@ -19,7 +20,7 @@ struct StartedPod: Sendable {
 /// A cluster of `keelson up` with one node and one image, whose pods are watched.
 final class PodCluster: Sendable {
   let directory: String
-  /// One for each pod that is started at once, all connected beforehand.
+  /// One connection for each concurrently started pod, all connected in advance.
   private let clients: [APIConnection]
   private let watcher: APIConnection
   private let observations = Guarded<[String: Observation]>([:])
@@ -48,7 +49,7 @@ final class PodCluster: Sendable {
     let credentials = TLSCredentials(certificateFile: user + ".crt", privateKeyFile: user + ".key")
     let tls = try TLSContext(
       .client(credentials, trustedFile: directory + "/pki/api-ca.crt", protocols: ["http/1.1"]))
-    // Nobody else is in this network to take the usual port.
+    // The default port is free, because this network namespace is private.
     let address = SocketAddress(.loopbackV4, port: 6443)
     clients = try (0..<max(1, plan.concurrent)).map { _ in
       try APIConnection(to: address, tls: tls, loop: loop)
@@ -108,7 +109,7 @@ final class PodCluster: Sendable {
     }
   }
 
-  /// Waits until a second has brought no new Event: a node writes them after the fact.
+  /// Waits until no new Event appears for a second, because a node writes them asynchronously.
   func waitForEvents() async throws {
     var last: Int?
     try await wait(for: "the node to finish writing Events", interval: .seconds(1)) {

@@ -5,8 +5,8 @@ import Linux
 
 /// Runs containers without Keelson, for comparison.
 ///
-/// They take a running pod's config.json, and so find their namespaces, root and volumes ready.
-/// Making those counts against Keelson.
+/// They use a running pod's config.json, so their namespaces, root and volumes already exist.
+/// Creating those counts against Keelson.
 struct RuncBaseline: Sendable {
   private let directory: String
   private let configuration: JSONObject
@@ -19,14 +19,14 @@ struct RuncBaseline: Sendable {
     runc = try Tool.runc.path()
   }
 
-  /// Makes the bundles of so many containers, and removes the containers after `body`.
+  /// Creates the bundles of `count` containers, and removes the containers after `body`.
   func withBundles<Value>(
     _ count: Int, _ body: ([String]) async throws -> Value
   ) async throws -> Value {
     let names = (0..<count).map { "alone-\($0)" }
     for name in names {
       var containerConfiguration = configuration
-      // Within the pod's control group, which `keelson down` removes however this program ends.
+      // Use the pod's control group, which `keelson down` removes however this program exits.
       var linux = containerConfiguration["linux"]?.object ?? JSONObject()
       linux["cgroupsPath"] = .string("\(linux["cgroupsPath"]?.string ?? "")-\(name)")
       containerConfiguration["linux"] = .object(linux)
@@ -40,12 +40,13 @@ struct RuncBaseline: Sendable {
     return value
   }
 
-  /// Runs `runc create` and `runc start` for all at once, and returns when each was done.
+  /// Runs `runc create` and `runc start` for all containers concurrently, and returns the time that
+  /// each took.
   func start(_ names: [String]) async throws -> [Duration] {
     let (ends, continuation) = AsyncStream.makeStream(of: Result<Duration, any Error>.self)
     let startTime = Machine.now()
     for name in names {
-      // Tasks would wait for each other, having only one thread per processor.
+      // Use threads, because tasks have only one thread per processor and would block each other.
       try Thread.start(name: name) {
         let end = Result {
           try run(["create", "--bundle", bundle(name), name], for: name)
@@ -91,7 +92,7 @@ struct RuncBaseline: Sendable {
   }
 }
 
-/// Reads the pid with which a file begins.
+/// Reads the pid at the start of a file.
 func pid(in path: String) throws -> Int32 {
   guard let pid = Int32(try Files.read(path).text.prefix { $0.isNumber }) else {
     throw BenchError.checkFailed("\(path) does not contain a process ID")

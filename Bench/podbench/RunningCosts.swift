@@ -2,19 +2,19 @@ import Base
 import Benchmark
 import Linux
 
-/// Measures what pods cost their node while they run.
+/// Measures the resources that running pods use on their node.
 struct RunningCosts {
   let cluster: PodCluster
   let runc: RuncBaseline
   let window: Duration
 
-  /// Each run adds one byte to the file, so the runs are counted and not assumed.
+  /// Each run appends one byte to the file, so that the runs can be counted.
   private static let probe = ["sh", "-c", "echo >> /probed"]
   private static let idlePercentMax = 2.0
-  /// Linux' defaults for one user; the second grows with the host's memory.
+  /// Linux's default limits per user. The second grows with the host's memory.
   private static let inotifyLimits = (instances: 128, watches: 8192)
 
-  /// The node's whole CPU time counts, with that of the probes' commands.
+  /// Measures the node's total CPU time, including that of the probes' commands.
   func measureProbes(pods count: Int) async throws {
     let pods = try await cluster.start(count, probedBy: Self.probe)
     try await cluster.waitForEvents()
@@ -43,7 +43,8 @@ struct RunningCosts {
         + "\(decimal(100 * seconds(keelson) / seconds(baseline), 0)) %")
   }
 
-  /// The pod that runc's bundles are modelled on is one of `count`. All stay until the end.
+  /// Measures idle pods. `count` includes the pod that runc's bundles are based on, and none is
+  /// removed.
   func measureIdle(pods count: Int) async throws {
     _ = try await cluster.start(count - 1)
     try await cluster.waitForEvents()
@@ -74,7 +75,8 @@ struct RunningCosts {
     table.show()
   }
 
-  /// There are as many of conmon as of supervisors, so that both share their pages alike.
+  /// Starts as many conmon processes as there are supervisors, so that both share their pages
+  /// equally.
   private func memoryRows(pods count: Int) async throws -> [[String]] {
     func row(_ label: String, _ pids: [Int32]) throws -> [String] {
       let sizes = try pids.compactMap(ProcessStatus.read).map {
@@ -112,7 +114,7 @@ struct RunningCosts {
       return .milliseconds(10 * times.reduce(0, +))
     } catch {
       guard error == .notFound || error == .noProcess else { throw error }
-      // It was a probe, and has just ended.
+      // The process was a probe, and has just exited.
       return .zero
     }
   }

@@ -7,8 +7,8 @@ struct StartTimes {
   let cluster: PodCluster
   let runc: RuncBaseline
 
-  /// The stages on the node end when it writes these files. Their timestamps cost the node nothing,
-  /// but are exact only to the kernel's tick, of 1 to 4 ms.
+  /// The files that the node writes at the end of each stage. Their timestamps add no overhead, but
+  /// are only as precise as the kernel's tick of 1 to 4 ms.
   private static let stages = [
     ("pod received by the node agent", "desired"), ("sandbox created", "sandbox/id"),
     ("network attached", "sandbox/completed"), ("token and volumes ready", "orders"),
@@ -16,20 +16,20 @@ struct StartTimes {
   ]
   private static let allowance = Duration.milliseconds(30)
 
-  /// Starts pods one by one, each when the one before it is Ready.
+  /// Starts pods sequentially, each when the previous one is Ready.
   func measure(sequential count: Int) async throws {
     printLine("\n\(count) pods started sequentially")
     try await measure(trials: 1, rounds: count, of: 1)
   }
 
-  /// Starts pods together, and repeats that on the emptied node.
+  /// Starts pods concurrently, and repeats that after removing them.
   func measure(concurrent count: Int, trials: Int) async throws {
     printLine("\n\(count) pods started concurrently, \(trials) times")
     try await measure(trials: trials, rounds: 1, of: count)
   }
 
   /// The speed of a shared machine drifts, so runc is measured before and after each trial. It
-  /// never runs beside a trial's pods, whose mounts would slow it down.
+  /// never runs at the same time as a trial's pods, whose mounts would slow it down.
   private func measure(trials: Int, rounds: Int, of count: Int) async throws {
     var baseline = try await measureBaseline(rounds: rounds, of: count)
     var pods: [StartedPod] = []
@@ -68,7 +68,7 @@ struct StartTimes {
     }
   }
 
-  /// Reads the clock that stamps files, in nanoseconds.
+  /// Reads the clock that file timestamps use, in nanoseconds.
   private func fileClock() throws -> Int64 {
     let path = cluster.directory + "/clock"
     let now = try Files.open(path, [.write, .create]).status().modifiedNanoseconds

@@ -11,8 +11,8 @@ import Schemas
 
 // Usage: swift run -c release registrybench
 //
-// CPU of lowering one intent to the bytes of its Txn: what every pod of a rollout costs the
-// components that write it. The best of several rounds.
+// Measures the CPU time of converting one intent to an encoded transaction, which components pay
+// for every pod of a rollout. Reports the best of several rounds.
 
 @main
 enum RegistryBench {
@@ -65,7 +65,7 @@ enum RegistryBench {
     return Double(elapsed.nanoseconds) / Double(texts.count) / 1000
   }
 
-  /// What each watch event of a pod costs a component that follows a thousand of them.
+  /// Returns the microseconds of CPU per pod watch event, for a component that caches 1,000 pods.
   private static func measureView() -> Double {
     let template = created(.pod, pod)
     let pods = (0..<1000).map { number in
@@ -107,7 +107,7 @@ enum RegistryBench {
         "resources": {"requests": {"cpu": "100m", "memory": "64Mi"}}}]}}}}
     """)
 
-  /// As a replica set makes it: the template's spec has its defaults already.
+  /// A pod as a ReplicaSet creates it: the template's spec already has its defaults.
   private static let pod: JSONObject = {
     let template = created(.deployment, deployment)["spec"]?["template"]
     var pod = object(
@@ -200,7 +200,7 @@ enum RegistryBench {
     }
   }
 
-  /// Microseconds of one.
+  /// Returns the microseconds of CPU per intent.
   private static func measure(_ intent: Intent) -> Double {
     let count = 2000
     var context = PlanContext(now: WallTime(milliseconds: 0), random: PRNG(seed: 1))

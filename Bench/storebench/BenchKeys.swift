@@ -1,20 +1,20 @@
 import Base
 
-/// Keys and values, and what was acknowledged: every client writes keys of its own, so that what a
-/// read must give is known.
+/// Generates keys and values, and tracks the acknowledged writes. Each client writes its own keys,
+/// so the expected result of every read is known.
 final class BenchKeys {
   let keysPerClient: Int
   let valueBytes: Int
-  /// Of every key, the stamp of its last acknowledged value; 0: never written.
+  /// The stamp of each key's last acknowledged value, or 0 if it was never written.
   private var stamps: [UInt64]
-  /// Per client the keys that were written.
+  /// The written keys of each client.
   private(set) var written: [[Int]]
   private let pool: Bytes
   private var random = PRNG(seed: 0x5EED)
   private var nextStamp: UInt64 = 1
 
   private static let stampBytes = 16
-  /// A write of unknown outcome: any value may be there.
+  /// The stamp after a write with an unknown outcome, when the key may have any value.
   private static let unknown = UInt64.max
 
   init(clients: Int, valueBytes: Int) {
@@ -36,7 +36,7 @@ final class BenchKeys {
     written[client].isEmpty ? nil : written[client][random.below(written[client].count)]
   }
 
-  /// Eight decimal digits.
+  /// Formats a key as eight decimal digits.
   func text(_ key: Int) -> Bytes {
     var digits = [UInt8](repeating: UInt8(ascii: "0"), count: 8)
     var rest = key
@@ -52,7 +52,7 @@ final class BenchKeys {
     return nextStamp
   }
 
-  /// The stamp in hexadecimal, then filler that differs by stamp.
+  /// Returns the stamp in hexadecimal, followed by filler that depends on the stamp.
   func value(_ stamp: UInt64) -> Bytes {
     let digits = Array("0123456789abcdef".utf8)
     var value = ByteBuffer(capacity: valueBytes)
@@ -73,7 +73,7 @@ final class BenchKeys {
     if stamps[key] != 0 { stamps[key] = Self.unknown }
   }
 
-  /// Nil where any value is right.
+  /// Returns the expected value of a key, or nil if any value is valid.
   func expected(_ key: Int) -> Bytes? {
     stamps[key] == Self.unknown ? nil : value(stamps[key])
   }

@@ -3,12 +3,12 @@ import Benchmark
 import EventLoop
 import Linux
 
-/// What the command line asks for.
+/// The command-line options of the benchmark.
 struct BenchPlan {
   enum Part: String {
     /// Puts and reads by many clients.
     case load
-    /// One member with much data.
+    /// One member with a large data set.
     case large
   }
 
@@ -17,19 +17,19 @@ struct BenchPlan {
   let workloads: [StoreBenchWorkload]
   let members: [Int]
   let clients: [Int]
-  /// Timed phases after the puts, which come always, and their verification.
+  /// The timed read phases, which follow the puts and their verification.
   let reads: [Operation]
   let rounds: Int
   let valueBytes: Int
   let warmUp: Duration
   let window: Duration
   let directory: String
-  /// The part `large` puts so many keys.
+  /// The number of keys that the part `large` writes.
   let keyCount: Int
-  /// Not empty: measures what runs there already, and starts nothing.
+  /// If not empty, the running members to measure instead of starting a cluster.
   let endpoints: [SocketAddress]
 
-  /// Nil where `--help` was all that was asked for.
+  /// Returns nil for `--help`.
   init?(_ arguments: [String]) throws {
     var flags = FlagSet(command: "storebench")
     flags.declare(
@@ -98,7 +98,7 @@ struct BenchPlan {
     endpoints = try values.text("endpoints").split(separator: ",").map(Self.endpoint)
   }
 
-  /// Starts one cluster in a fresh folder, runs all phases against it, and ends it.
+  /// Starts one cluster in a new directory, runs all phases against it, and stops it.
   func measure(_ server: ServerProgram, members: Int, _ workload: StoreBenchWorkload) throws
     -> [PhaseResult]
   {
@@ -183,7 +183,7 @@ struct BenchPlan {
   }
 }
 
-/// What is measured.
+/// The cluster and workload under test.
 struct BenchTarget {
   let name: String
   let endpoints: [SocketAddress]

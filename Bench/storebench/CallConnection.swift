@@ -6,11 +6,11 @@ import HTTP
 import Linux
 import Protobuf
 
-/// A connection for single calls of any size. It can count an answer instead of keeping it, so that
-/// long lists cost the bench next to nothing.
+/// A connection for single calls of any size. It can count a response's bytes instead of keeping
+/// them, so that large lists cost the benchmark very little.
 final class CallConnection: TCPConnectionDelegate {
   final class Call {
-    /// The length of the answer, with gRPC's prefix.
+    /// The length of the response, including gRPC's prefix.
     fileprivate(set) var byteCount = 0
     fileprivate var chunks: [Bytes]?
     fileprivate var status: GRPCStatus?
@@ -51,7 +51,7 @@ final class CallConnection: TCPConnectionDelegate {
     return call
   }
 
-  /// Waits for a call to succeed, and returns what was kept of its answer.
+  /// Waits for a call to succeed, and returns its response if that was kept.
   @discardableResult
   func finish(_ call: Call, within limit: Duration = .seconds(300)) throws -> Bytes {
     _ = loop.run(atMost: limit) { call.isFinished }

@@ -5,7 +5,7 @@ import EventLoop
 import Linux
 import Protobuf
 
-/// Measures what one member makes of much data: a restart, long lists and a compaction.
+/// Measures one member with a large data set: a restart, large lists and a compaction.
 struct LargeStore {
   typealias Row = (what: String, figure: String)
 
@@ -106,7 +106,8 @@ struct LargeStore {
     rows.append(("memory for a full list / response size", decimal(growth)))
   }
 
-  /// Pages are asked for while eight full lists are under way, until there are enough for a p99.
+  /// Requests pages while eight full lists are in progress, until there are enough samples for a
+  /// p99.
   private mutating func pageDuringLists() throws {
     var (times, random) = ([Duration](), PRNG(seed: 1))
     while times.count < Self.pagesMin {
@@ -150,7 +151,7 @@ struct LargeStore {
 
   // MARK: - The member's process
 
-  /// Waits until the member has all but rested for a second.
+  /// Waits until the member has been nearly idle for a second.
   private func waitUntilIdle() throws {
     for _ in 0..<60 {
       let before = (cpu: try status().cpuTime, written: try writtenBytes())
@@ -168,7 +169,7 @@ struct LargeStore {
     return status
   }
 
-  /// Returns the bytes that the process has given to write(2) and its like (proc_pid_io(5)).
+  /// Returns the bytes that the process has passed to write(2) and similar calls (proc_pid_io(5)).
   private func writtenBytes() throws -> Int {
     let fields = try Files.read("/proc/\(cluster.pids[0])/io").text.split { $0.isWhitespace }
     guard let count = fields.drop(while: { $0 != "wchar:" }).dropFirst().first.flatMap({ Int($0) })

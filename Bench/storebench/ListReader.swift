@@ -3,9 +3,9 @@ import EventLoop
 import Linux
 import Synchronization
 
-/// Reads several long lists at once, each on a connection of its own, and drops them.
+/// Reads several large lists concurrently, each on its own connection, and discards them.
 ///
-/// It has its own thread, so that the time for their bytes is not counted into another call's.
+/// It has its own thread, so that reading them does not add to the latency of other calls.
 final class ListReader: Sendable {
   private let outcome = Mutex<Result<Void, any Error>?>(nil)
 
@@ -16,7 +16,7 @@ final class ListReader: Sendable {
     }
   }
 
-  /// Returns whether all lists have come, and throws if one has failed.
+  /// Returns whether all lists have been received, and throws if one has failed.
   func isDone() throws -> Bool {
     try outcome.withLock { $0 }?.get() != nil
   }

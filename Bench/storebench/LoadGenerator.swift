@@ -4,10 +4,10 @@ import EtcdAPI
 import EventLoop
 import Linux
 
-/// What clients do in one phase.
+/// The operation that clients perform in one phase.
 enum Operation: String {
   case put
-  /// Reads what the puts have left, once each: not measured, but must all be right.
+  /// Reads each written key once to verify it. This phase is not timed.
   case verify
   case linearizableRead = "read-lin"
   case serializableRead = "read-ser"
@@ -15,20 +15,21 @@ enum Operation: String {
   var isRead: Bool { self == .linearizableRead || self == .serializableRead }
 }
 
-/// What one phase gave.
+/// The raw measurements of one phase.
 struct Measurement {
   var operations = 0
   var seconds = 0.0
-  /// Server CPU over the window, all members; nil where their pids are not known.
+  /// The CPU time of all members during the window, or nil if their pids are unknown.
   var serverCPUSeconds: Double?
   var generatorCPUSeconds = 0.0
   var latenciesMicroseconds: [UInt32] = []
-  /// By text, with their number.
+  /// The number of errors for each message.
   var errors: [String: Int] = [:]
   var mismatches: [String] = []
 }
 
-/// Clients in a closed loop: each asks, waits for the answer, asks again. On one loop and thread.
+/// Generates closed-loop load on one thread: each client sends its next request after the previous
+/// response.
 final class LoadGenerator {
   let loop: EventLoop
   private let target: BenchTarget
@@ -49,7 +50,7 @@ final class LoadGenerator {
     var startedAt = Instant(nanoseconds: 0)
     var key = 0
     var stamp: UInt64 = 0
-    /// Of `verify`: how many of the client's keys were read.
+    /// The number of the client's keys that the `verify` phase has read.
     var verified = 0
   }
 
@@ -57,7 +58,7 @@ final class LoadGenerator {
     static let connect = Duration.seconds(10)
     static let drain = Duration.seconds(20)
     static let mismatches = 10
-    /// Keys that one verification reads, over all clients.
+    /// The number of keys that one verification reads, across all clients.
     static let verified = 20_000
   }
 
@@ -70,8 +71,8 @@ final class LoadGenerator {
     self.clients = Array(repeating: Client(), count: clients)
   }
 
-  /// As etcd's own benchmark is run (`--conns`): 1,000 clients on 100 connections, 128 on 16.
-  /// HTTP/1.1 needs one connection per client.
+  /// The number of connections, as in etcd's own benchmark (`--conns`): 100 for 1,000 clients, and
+  /// 16 for 128. HTTP/1.1 needs one connection per client.
   private var connectionCount: Int {
     if target.workload == .gateway { return clientCount }
     return clientCount >= 1000 ? 100 : min(clientCount, 16)
@@ -99,11 +100,11 @@ final class LoadGenerator {
   func close() {
     for connection in connections { connection.close() }
     connections = []
-    // Delivers the last calls, so that nothing holds the loop.
+    // Run the remaining callbacks, so that nothing retains the loop.
     _ = loop.run(atMost: .milliseconds(20)) { false }
   }
 
-  /// Runs one phase and waits for its last answers.
+  /// Runs one phase and waits for its last responses.
   func run(_ operation: Operation, warmUp: Duration, window: Duration) throws -> Measurement {
     self.operation = operation
     measurement = Measurement()

@@ -2,12 +2,12 @@ import Base
 import Benchmark
 import Linux
 
-/// A program that is measured.
+/// A server program under test.
 struct ServerProgram {
   /// `keelson`, or `etcd-` and its version.
   let name: String
   let program: String
-  /// These arguments stand before a member's flags.
+  /// The arguments before a member's flags.
   let subcommand: [String]
 
   static let keelsonName = "keelson"
@@ -16,7 +16,7 @@ struct ServerProgram {
     (name, program, subcommand) = (Self.keelsonName, keelson, ["store", "serve"])
   }
 
-  /// `etcd` is a path, or a name that is looked for in `PATH`.
+  /// `etcd` is a path, or a name to look up in `PATH`.
   init(etcd: String, directory: String) throws {
     let path = Machine.environmentValue("PATH") ?? "/usr/local/bin:/usr/bin:/bin"
     guard let found = Process.find(etcd, path: path) else {

@@ -2,8 +2,8 @@ import Benchmark
 
 // Usage: swift run -c release storebench [flags]
 //
-// Starts the installed etcd and `keelson store serve` in turn, on the same real file system, round
-// by round; drives both with the same generator; prints server CPU per operation first.
+// Alternately starts the installed etcd and `keelson store serve` on the same disk, loads both with
+// the same generator, and prints the server CPU time per operation first.
 
 @main
 enum StoreBench {
@@ -11,7 +11,7 @@ enum StoreBench {
     runBenchmark("storebench", run)
   }
 
-  /// Not on the main actor: what runs on the loop must not inherit it.
+  /// Nonisolated, so that tasks on the event loop do not inherit the main actor.
   private nonisolated static func run(_ arguments: [String]) throws -> Int32 {
     guard let plan = try BenchPlan(arguments) else { return 0 }
     let status = plan.parts.contains(.load) ? try measure(plan) : 0
@@ -35,7 +35,7 @@ enum StoreBench {
     } else {
       for round in 0..<plan.rounds {
         for members in plan.members {
-          // Each goes first in every other round: drift of the machine then meets both alike.
+          // Alternate the order, so that drift in the machine's speed affects both equally.
           let servers = round % 2 == 0 ? plan.servers : plan.servers.reversed()
           for workload in plan.workloads {
             for server in servers {

@@ -1,6 +1,6 @@
 import Benchmark
 
-/// One phase against one cluster.
+/// The result of one phase against one cluster.
 struct PhaseResult {
   let subject: String
   let workload: StoreBenchWorkload
@@ -54,7 +54,7 @@ struct PhaseResult {
   }
 }
 
-/// All figures of a run: the medians over the rounds, and etcd's beside Keelson's.
+/// All results of a run: the medians over the rounds, for etcd and Keelson.
 struct StoreBenchReport {
   private var results: [PhaseResult] = []
   private(set) var isClean = true
@@ -127,7 +127,7 @@ struct StoreBenchReport {
     return lines.joined(separator: "\n")
   }
 
-  /// Keelson's figures, each divided by that of the etcd which is best at it.
+  /// Keelson's results, each divided by the best etcd result.
   var ratios: String {
     let others = subjects.filter { $0 != ServerProgram.keelsonName }
     guard !others.isEmpty, others.count < subjects.count else { return "" }
@@ -155,7 +155,7 @@ struct StoreBenchReport {
   }
 }
 
-/// Cells of at least ten characters, aligned to the right.
+/// Formats right-aligned cells of at least ten characters.
 func columns(_ cells: [String]) -> String {
   cells.map { String(repeating: " ", count: max(0, 10 - $0.count)) + $0 }.joined(separator: " ")
 }

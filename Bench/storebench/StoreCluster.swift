@@ -4,15 +4,15 @@ import EtcdAPI
 import EventLoop
 import Linux
 
-/// Members of one cluster as child processes on this machine, each with a data folder of its own.
+/// The members of one cluster as local child processes, each with its own data directory.
 final class StoreCluster {
   let endpoints: [SocketAddress]
-  /// The time from the last start until every member had answered a linearizable read.
+  /// The time from the last start until every member had served a linearizable read.
   private(set) var startTime = Duration.zero
   private let commands: [ServerGroup.Command]
   private var servers: ServerGroup
 
-  /// The longest time until every member answers.
+  /// The timeout for all members to respond.
   private static let readyLimit = Duration.seconds(60)
 
   var pids: [Int32] { servers.processes.map(\.process.pid) }
@@ -31,7 +31,7 @@ final class StoreCluster {
     try awaitReady(since: start)
   }
 
-  /// Runs `body` against a new cluster. Its logs are kept where that fails.
+  /// Runs `body` against a new cluster. The logs are kept if it fails.
   static func with<Value>(
     _ program: ServerProgram, members: Int, directory: String,
     _ body: (StoreCluster) throws -> Value

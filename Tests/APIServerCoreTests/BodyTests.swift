@@ -5,7 +5,7 @@ import Testing
 
 @testable import APIServerCore
 
-/// Expected codes, reasons and texts: answers of kube-apiserver 1.33.13.
+/// The expected codes, reasons and messages are those of kube-apiserver 1.33.13.
 @Suite struct `Bodies` {
   private static let maps = "/api/v1/namespaces/v/configmaps"
   private static let services = "/api/v1/namespaces/v/services"
@@ -229,7 +229,7 @@ import Testing
     #"{"metadata":{"name":"\#(name)"},"spec":{\#(spec)}}"#
   }
 
-  /// Texts of kube-apiserver's api/pod/warnings.go and of its kinds' strategies.
+  /// The messages are from kube-apiserver's api/pod/warnings.go and its kinds' strategies.
   @Test func `what is hardly meant so is told in warnings, where it is taken`() {
     func warnings(_ response: APIResponse) -> [String] {
       response.fields.values(of: "warning").map {
@@ -250,7 +250,7 @@ import Testing
           + "use \"kubernetes.io/os\" instead",
         "spec.imagePullSecrets[0].name: invalid empty name \"\"",
       ])
-    // What is refused is not warned of.
+    // A rejected object gets no warnings.
     let rejected = post(Self.pod("a.b", old + #""containers":[]"#), to: Self.pods)
     #expect(rejected.code == 422 && warnings(rejected) == [])
     let ingress = post(

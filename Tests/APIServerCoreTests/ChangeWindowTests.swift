@@ -12,8 +12,8 @@ import Testing
       createRevision: 1, modRevision: revision)
   }
 
-  /// A window of at most so many changes, with a pod at 10, two quotas charged for another at 11,
-  /// and one for a third at 12.
+  /// Returns a window of at most `count` changes: a pod at revision 10, a pod and two quotas at 11,
+  /// and a pod and one quota at 12.
   private func window(holding count: Int) -> ChangeWindow {
     var window = ChangeWindow(countMax: count, bytesMax: 1 << 20)
     window.restart(at: 9, quotas: [])
@@ -29,7 +29,7 @@ import Testing
     return window
   }
 
-  /// What is told of a kind to a watch that was told everything up to a revision.
+  /// Returns the changes of a kind that a watch receives when it resumes after `revision`.
   private func resumedChanges(_ window: ChangeWindow, _ kind: Kind, after revision: Int64)
     -> [String]?
   {
@@ -50,7 +50,7 @@ import Testing
     #expect(resumedChanges(all, .pod, after: 8) == nil)
   }
 
-  /// Whether the client knows both cannot be known, and one cannot be told.
+  /// The client may have missed one of the two changes, and one can no longer be sent.
   @Test(arguments: [2, 3])
   func `of which it lacks a quota's change begins behind that revision`(count: Int) {
     let rest = window(holding: count)
@@ -82,13 +82,14 @@ import Testing
     #expect(resumedChanges(window, .resourceQuota, after: 11) == [])
     window.restart(at: 12, quotas: [])
     #expect(resumedChanges(window, .resourceQuota, after: 12) == [])
-    // Where that is not known, there may have been several.
+    // If the quotas are unknown, there may have been several.
     window.restart(at: 12)
     #expect(resumedChanges(window, .resourceQuota, after: 12) == nil)
     #expect(resumedChanges(window, .pod, after: 12) == [])
   }
 
-  /// As by an API server that has begun at 12, went on, and then read what had been before.
+  /// Simulates an API server that started at revision 12, received a change, and then loaded the
+  /// earlier changes.
   @Test(arguments: [(7, 9), (4, 11), (3, 11), (2, 12), (1, 12)])
   func `takes the past in front of its own, the newest first`(capacity: Int, start: Int64) {
     var window = ChangeWindow(countMax: capacity, bytesMax: 1 << 20)

@@ -16,7 +16,7 @@ import Testing
     harness.send("POST", "/api/v1/namespaces", body: ["metadata": ["name": "team"]]).expect(201)
   }
 
-  /// Begins all requests before the store has responded to any.
+  /// Starts all requests before the store has responded to any.
   private func burst(
     _ count: Int, _ begin: (APIHarnessServer, String) -> RequestID
   ) -> (codes: [Int], transactions: Int) {

@@ -6,7 +6,7 @@ import Testing
 
 @testable import APIServerCore
 
-/// The texts of k8s.io/apiserver/pkg/server/healthz.
+/// The messages are those of k8s.io/apiserver/pkg/server/healthz.
 @Suite struct `Health of an API server` {
   private func response(_ path: String, isFilled: Bool = true) -> (code: Int, text: String) {
     let harness = APIHarness()

@@ -7,8 +7,8 @@ import Testing
 
 @testable import APIServerCore
 
-/// An API server that starts lists every object page by page. It makes objects of one page while
-/// the next one comes, and answers requests once it has them all.
+/// A starting API server lists all objects page by page. It decodes one page while the next
+/// arrives, and serves requests once it has them all.
 @Suite struct `The first list` {
   private var cache = WatchCache()
   private var random = PRNG(seed: 1)
@@ -42,7 +42,7 @@ import Testing
 
   private var names: [String] { cache.view.objects(.configMap).map(\.meta.name) }
 
-  /// Two threads make objects, and those of the later page may be done first.
+  /// Two threads decode pages, and the later page may finish first.
   @Test(arguments: [false, true])
   mutating func `is whole once its last page's objects are there`(isInOrder: Bool) throws {
     _ = cache.beginListing()
@@ -51,12 +51,12 @@ import Testing
     let pages = isInOrder ? [first, last] : [last, first]
     let early = cache.handle(pages[0].objects())
     #expect(early == nil)
-    // Until then nobody is answered: the object that forbids a write could be missing.
+    // No request is served before then, because an object that forbids a write could be missing.
     #expect(!cache.isReady && cache.revision == 0 && names == [])
     let complete = cache.handle(pages[1].objects())
     let update = try #require(complete)
     #expect(cache.isReady && names == ["m1", "m2", "m3"])
-    // The list is of the revision that its first page had, and has every object once.
+    // The list has the revision of its first page, and contains every object once.
     let watch = cache.startWatch(StoreWatchID(1))
     #expect(cache.revision == 7 && watch.startRevision == 8)
     #expect(update.isRelist && update.changes.map(\.revision) == [4, 5, 6])
@@ -70,7 +70,7 @@ import Testing
     #expect(update?.changes.isEmpty == true && cache.isReady)
   }
 
-  /// Access rules are made of the changes: what stayed as it was must be among them.
+  /// Access rules are built from the changes, so these must include unchanged objects.
   @Test mutating func `begun anew it tells of every object once`() throws {
     _ = cache.beginListing()
     let old = try firstPage([Self.map(1, revision: 4), Self.map(2, revision: 5)], at: 7)
@@ -81,7 +81,7 @@ import Testing
       return
     }
     let page = try lastPage([Self.map(2, revision: 5)], at: 9)
-    // Its objects were still being made.
+    // The old page was still being decoded.
     let early = cache.handle(old.objects())
     #expect(early == nil)
     let complete = cache.handle(page.objects())

@@ -3,8 +3,8 @@ import Testing
 
 @testable import APIServerCore
 
-/// Kubernetes' ServiceAccount admission waits for the account `default`, which comes soon after its
-/// namespace, and for nothing else.
+/// Kubernetes' ServiceAccount admission waits only for the account `default`, which is created soon
+/// after its namespace.
 @Suite struct `A pod in a new namespace` {
   private func harness() -> APIHarness {
     var settings = APISettings()

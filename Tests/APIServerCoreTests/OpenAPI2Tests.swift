@@ -23,7 +23,7 @@ import Testing
     let json = try response("application/json, */*")
     #expect(json.status == .ok && json.fields["content-type"] == "application/json")
     let protobuf = try response(Self.type)
-    // kubectl-wire: the answer's type has a dot where the request's has an at sign.
+    // kubectl-wire: the response's media type has a dot where the request's has an at sign.
     #expect(
       protobuf.fields["content-type"]
         == "application/com.github.proto-openapi.spec.v2.v1.0+protobuf")
@@ -61,7 +61,7 @@ import Testing
     #expect(names?.contains("fieldValidation") == true)
   }
 
-  /// Field numbers of gnostic's OpenAPIv2.proto, bytes by protobuf's rules.
+  /// The expected bytes use the field numbers of gnostic's OpenAPIv2.proto.
   @Test func `protobuf of a small document`() {
     let document = JSONObject([
       .init(

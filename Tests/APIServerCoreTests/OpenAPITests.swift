@@ -53,7 +53,7 @@ import Testing
     }
   }
 
-  /// types.json of a real server, in OpenAPI's spelling.
+  /// The expected values are from a real server's types.json, in OpenAPI notation.
   @Test func `merge keys and list types are told`() throws {
     let schemas = try Self.document("/openapi/v3/api/v1")["components"]?["schemas"]
     let spec = schemas?["io.k8s.api.core.v1.PodSpec"]?["properties"]
@@ -69,7 +69,7 @@ import Testing
         == "#/components/schemas/io.k8s.api.core.v1.PodSpec")
   }
 
-  /// Clients keep it without asking again (kube-openapi handler3).
+  /// Clients cache it without revalidation (kube-openapi handler3).
   @Test func `a document under its hash is good for a year`() throws {
     func fields(_ target: String) throws -> HeaderFields {
       let info = try #require(RequestInfo(method: "GET", target: target))

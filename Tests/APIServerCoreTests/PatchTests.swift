@@ -6,7 +6,7 @@ import Testing
 
 @testable import APIServerCore
 
-/// Expected codes, reasons and texts: answers of kube-apiserver 1.33.13.
+/// The expected codes, reasons and messages are those of kube-apiserver 1.33.13.
 @Suite struct `Patches` {
   private let maps = "/api/v1/namespaces/v/configmaps"
   private static let objectPlaceholder = "the whole object as JSON"
@@ -149,7 +149,7 @@ import Testing
       version.json["details"]?["causes"]?[0]?["message"]?.string?.hasSuffix(
         "}\": no kind \"ConfigMap\" is registered for version \"v9\" in scheme "
           + "\"pkg/api/legacyscheme/scheme.go:30\"") == true)
-    // The object is a Secret now, and `1` is no base64.
+    // The object is now a Secret, and `1` is not valid Base64.
     let kind = patch(harness, Self.merge, #"{"kind":"Secret"}"#)
     #expect(kind.code == 422)
     #expect(
@@ -260,7 +260,8 @@ import Testing
     #expect(scaled.json["spec"] == ["replicas": 4])
     #expect(scaled.json["status"] == ["replicas": 0, "selector": "app=web"])
     #expect(scaled.json["metadata"]?["managedFields"] == nil)
-    // As it was read, without a content type: `kubectl scale --current-replicas`.
+    // Sends the Scale as it was read, without a content type, like `kubectl scale
+    // --current-replicas`.
     var request = APIRequest(
       method: "PUT", target: "\(sets)/rs/scale",
       body: Bytes(scaled.json.with("spec", ["replicas": 1]).text()))
@@ -396,7 +397,7 @@ import Testing
     #expect(
       added.json["details"]?["causes"]?.array?.map { $0["message"]?.string }
         == [message, message])
-    // Who says that it is not being deleted is not heard.
+    // A patch cannot remove the deletion timestamp.
     patch(harness, Self.merge, #"{"metadata":{"deletionTimestamp":null}}"#).expect(200)
     let last = patch(harness, Self.merge, #"{"metadata":{"finalizers":null}}"#)
     #expect(last.code == 200 && last.json["metadata"]?["name"] == "pt")

@@ -6,7 +6,7 @@ import Testing
 
 @testable import APIServerCore
 
-/// Expected codes, reasons and texts: answers of kube-apiserver 1.33.13.
+/// The expected codes, reasons and messages are those of kube-apiserver 1.33.13.
 @Suite struct `What is done with pods` {
   private let pods = "/api/v1/namespaces/v/pods"
   private let budgets = "/apis/policy/v1/namespaces/v/poddisruptionbudgets"
@@ -107,7 +107,7 @@ import Testing
     harness.send("PUT", "\(pods)/\(name)/status", body: running).expect(200)
   }
 
-  /// With the pod running, healthy or not, and the budget's status as given.
+  /// Returns a harness with a running pod, ready or not, and a budget with this status.
   private func harnessWithBudget(
     _ status: JSONValue, spec: JSONValue = [:], ready: Bool = true
   ) -> APIHarness {
@@ -163,7 +163,7 @@ import Testing
     let spent = harness.send("GET", "\(budgets)/pdb").json["status"]
     #expect(spent?["disruptionsAllowed"] == 0)
     #expect(spent?["disruptedPods"]?["up"]?.string != nil)
-    // What is on its way out needs no budget any more.
+    // A terminating pod no longer counts against the budget.
     #expect(evict(harness, "up", ["gracePeriodSeconds": 0]).code == 201)
     #expect(harness.send("GET", "\(pods)/up").code == 404)
   }
@@ -182,7 +182,8 @@ import Testing
     var requests = names.map {
       harness.begin("POST", "\(pods)/\($0)/eviction", body: ["metadata": ["name": .string($0)]])
     }
-    // Two clients leave: one that waits, and the one whose Txn is under way and will be taken.
+    // Two clients disconnect: one that is waiting, and the one whose Txn is in flight and will
+    // commit.
     for position in [5, 0] { server.inject(.closed(requests.remove(at: position))) }
     server.holds = { _ in false }
     server.release()
@@ -203,7 +204,7 @@ import Testing
     #expect(evict(harnessWithBudget(unmet, spec: always, ready: false)).code == 201)
   }
 
-  // MARK: - Parts of pods
+  // MARK: - Pod subresources
 
   @Test func `containers for debugging are added, and only that`() {
     let harness = harness()
@@ -235,7 +236,7 @@ import Testing
     #expect(added.code == 200, "\(added.body)")
     #expect(added.json["spec"]?["ephemeralContainers"]?[0]?["imagePullPolicy"] == "IfNotPresent")
     #expect(put([]).code == 422)
-    // The main path leaves them alone.
+    // An update of the pod itself does not change them.
     let complete = harness.send("GET", "\(pods)/up").json.with("metadata.labels", ["app": "b"])
     #expect(harness.send("PUT", "\(pods)/up", body: complete).code == 200)
   }
@@ -378,7 +379,7 @@ import Testing
           "field": "dryRun",
         ]
       ])
-    // Fields that the options do not have are nobody's business.
+    // Unknown fields in the options are ignored.
     let unknown = harness.send(
       "DELETE", "\(pods)/none?fieldValidation=Strict", body: ["zz": 1])
     #expect(unknown.code == 404)
@@ -401,7 +402,7 @@ import Testing
     let other = self.harness()
     let orphan = other.send("DELETE", "\(pods)/up?orphanDependents=true")
     #expect(orphan.json["metadata"]?["finalizers"] == ["orphan"])
-    // A negative grace is the shortest one.
+    // A negative grace period counts as the shortest one.
     let bound = self.harness(bound: true)
     let negative = bound.send("DELETE", "\(pods)/up", body: ["gracePeriodSeconds": -1])
     #expect(negative.json["metadata"]?["deletionGracePeriodSeconds"] == 1)

@@ -5,7 +5,7 @@ import Testing
 
 @testable import APIServerCore
 
-/// What of `kubectl logs` an API server decides, in kube-apiserver's words (registry/core/pod
+/// Tests the API server's part of `kubectl logs`, with kube-apiserver's messages (registry/core/pod
 /// LogLocation, core validation ValidatePodLogOptions).
 @Suite struct `Logs of pods` {
   private let harness = APIHarness()
@@ -111,7 +111,7 @@ import Testing
     #expect(rejection("two", "?container=c") == (400, "container c is not valid for pod two"))
   }
 
-  /// Texts and code of the kubelet's validateContainerLogStatus.
+  /// The messages and the code are those of the kubelet's validateContainerLogStatus.
   @Test(arguments: [
     ("ContainerCreating", "ContainerCreating"), ("PodInitializing", "PodInitializing"),
     ("CreateContainerConfigError", "CreateContainerConfigError"),

@@ -6,7 +6,8 @@ import Testing
 
 @testable import APIServerCore
 
-/// Texts of Kubernetes' own tests (pkg/api/pod/warnings_test.go, pkg/api/node/util_test.go).
+/// The messages are from Kubernetes' own tests (pkg/api/pod/warnings_test.go,
+/// pkg/api/node/util_test.go).
 @Suite struct `Warnings about pods` {
   private func warnings(_ spec: String, annotations: String = "{}") throws -> [String] {
     let text = """
@@ -80,7 +81,8 @@ import Testing
       ])
   }
 
-  /// In a pod it is 1 by then, and kube-apiserver says nothing (Fixtures/registry/validation.md).
+  /// In a pod, defaulting has already set it to 1, so kube-apiserver does not warn
+  /// (Fixtures/registry/validation.md).
   @Test func `name a negative grace period in templates only`() throws {
     let spec = #"{"terminationGracePeriodSeconds":-1}"#
     #expect(try warnings(#""terminationGracePeriodSeconds":-1"#) == [])

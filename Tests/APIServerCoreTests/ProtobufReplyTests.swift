@@ -8,7 +8,7 @@ import Testing
 @testable import APIServerCore
 
 private let maps = "/api/v1/namespaces/w/configmaps"
-/// What kubectl accepts of typed clients would take JSON as well; this takes nothing else.
+/// Accepts only protobuf, unlike kubectl's typed clients, which also accept JSON.
 private let onlyProtobuf: HeaderFields = ["accept": "application/vnd.kubernetes.protobuf"]
 
 @Suite struct `Replies in protobuf` {
@@ -38,7 +38,7 @@ private let onlyProtobuf: HeaderFields = ["accept": "application/vnd.kubernetes.
     let response = harness.send(
       "GET", maps, fields: ["accept": "application/vnd.kubernetes.protobuf,application/json"])
     #expect(response.fields["content-type"] == "application/vnd.kubernetes.protobuf")
-    // No protobuf form of a table.
+    // A table has no protobuf form.
     let table = harness.send(
       "GET", maps,
       fields: [

@@ -8,7 +8,7 @@ import Testing
 @testable import APIServerCore
 
 extension APIHarness {
-  /// A namespace with ConfigMaps `m0`, `m1`, ..., labelled by turns.
+  /// Creates a namespace with the ConfigMaps `m0`, `m1`, ..., which have alternating labels.
   convenience init(namespace: String, maps: Int) {
     self.init()
     send(
@@ -18,7 +18,7 @@ extension APIHarness {
     runUntilIdle()
   }
 
-  /// Past the API, so that tests of reading depend on no write.
+  /// Writes directly to the store, so that read tests do not depend on the write path.
   @discardableResult
   func put(
     map number: Int, in namespace: String = "w", color: String? = nil, data: String = "1"
@@ -70,11 +70,11 @@ private let maps = "/api/v1/namespaces/w/configmaps"
     harness.server.holdsDeliveries = true
     harness.put(map: 0, data: "2")
     #expect(harness.send("GET", "\(maps)/m0").json["data"]?["a"] == "2")
-    // Of what is at hand.
+    // resourceVersion 0 reads from the cache.
     #expect(harness.send("GET", "\(maps)/m0?resourceVersion=0").json["data"]?["a"] == "1")
   }
 
-  /// One read is under way at a time; it serves all who came before it began.
+  /// One read is in flight at a time. It serves all requests that arrived before it started.
   @Test func `without a resourceVersion share a read of the store`() {
     let harness = APIHarness(namespace: "w", maps: 3)
     let server = harness.server
@@ -90,7 +90,7 @@ private let maps = "/api/v1/namespaces/w/configmaps"
     }
   }
 
-  /// The changes may come behind the answer that tells of them, in the same step.
+  /// The changes may arrive after the read response that reports their revision, in the same step.
   @Test(arguments: [false, true])
   func `go by the view that a step ends with`(isChangeFirst: Bool) throws {
     let harness = APIHarness(namespace: "w", maps: 1)
@@ -149,7 +149,7 @@ private let maps = "/api/v1/namespaces/w/configmaps"
     #expect(response.body.text.hasPrefix(start), "\(response.body)")
   }
 
-  /// Facts, validation.md, "Media types, patches, query options".
+  /// See validation.md, "Media types, patches, query options".
   @Test(arguments: [
     (
       "image/png", maps + "/m0",
@@ -215,7 +215,7 @@ private let maps = "/api/v1/namespaces/w/configmaps"
 }
 
 extension Bytes {
-  /// What kubectl accepts for its tables (facts, kubectl-wire.md section 0).
+  /// The Accept header that kubectl sends for tables (kubectl-wire.md section 0).
   static let table = Bytes(
     "application/json;as=Table;v=v1;g=meta.k8s.io,"
       + "application/json;as=Table;v=v1beta1;g=meta.k8s.io,application/json")
@@ -228,7 +228,7 @@ extension Bytes {
     #expect(list["kind"] == "ConfigMapList" && list["apiVersion"] == "v1")
     #expect(list.resourceVersion == "\(harness.store.revision)")
     #expect(list.names == ["m0", "m1", "m2"])
-    // Items of a list tell no kind.
+    // List items have no kind.
     #expect(list["items"]?[0]?["kind"] == nil && list["items"]?[0]?["apiVersion"] == nil)
     #expect(list["items"]?[0]?["data"]?["a"] == "1")
     #expect(harness.send("GET", "/api/v1/configmaps").json.names == list.names)
@@ -356,11 +356,11 @@ extension Bytes {
       response?.json["details"]?["causes"] == [
         ["reason": "ResourceVersionTooLarge", "message": "Too large resource version"]
       ])
-    // The store is not asked again and again for what it does not have.
+    // The store is not polled repeatedly for a revision that it does not have.
     #expect(harness.server.calls.count < 20)
   }
 
-  /// Facts, validation.md, "Media types, patches, query options".
+  /// See validation.md, "Media types, patches, query options".
   @Test(arguments: [
     ("fieldSelector=spec.zz%3Da", 400, "BadRequest", "field label not supported: spec.zz"),
     ("fieldSelector=a", 400, "BadRequest", "invalid selector: 'a'; can't understand 'a'"),
@@ -422,7 +422,7 @@ extension Bytes {
     let table = harness.send("GET", "\(maps)?limit=500", fields: ["accept": .table]).json
     #expect(table["kind"] == "Table" && table["apiVersion"] == "meta.k8s.io/v1")
     #expect(table.resourceVersion == "\(harness.store.revision)")
-    // Facts, columns.json, configmaps.
+    // See columns.json, configmaps.
     #expect(
       table["columnDefinitions"]?.array?.compactMap { $0["name"]?.string }
         == ["Name", "Data", "Age"])

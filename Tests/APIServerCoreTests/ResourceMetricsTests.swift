@@ -18,11 +18,11 @@ import Testing
     let window = UsageWindow(end: harness.moment.wall, length: .seconds(10))
     let usage = Usage(cpuNanocores: 250_000_000, memoryBytes: 64 << 20)
     let pods = (1...3).map { PodUsage(uid: add($0), window: window, containers: ["main": usage]) }
-    // Only `n1` answers, and it tells of the others' pods too.
+    // Only `n1` responds, and it also reports the other nodes' pods.
     harness.usage = ["n1": NodeUsage(window: window, total: usage, pods: pods)]
   }
 
-  /// Makes a node with its pod, and returns the pod's uid.
+  /// Creates a node with its pod, and returns the pod's UID.
   private func add(_ number: Int) -> String {
     let (node, pod) = (JSONValue.string("n\(number)"), JSONValue.string("p\(number)"))
     let object: JSONValue = [

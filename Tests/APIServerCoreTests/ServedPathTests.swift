@@ -6,9 +6,9 @@ import Testing
 
 @testable import APIServerCore
 
-/// Paths beside those of kept objects, as a kube-apiserver 1.33 serves them.
+/// Tests the paths that do not serve stored objects, against kube-apiserver 1.33's behavior.
 @Suite struct `Older and smaller paths` {
-  // MARK: - Watches by their path
+  // MARK: - Legacy watch paths
 
   @Test func `a watch by its path tells what one by its query tells`() {
     let harness = APIHarness()
@@ -123,7 +123,7 @@ import Testing
     #expect(items.allSatisfy { $0["conditions"]?[0]?["status"] == "False" })
   }
 
-  // MARK: - The issuer of tokens
+  // MARK: - The token issuer
 
   @Test func `who signs tokens is told, and with which keys`() {
     var settings = APISettings()
@@ -148,11 +148,11 @@ import Testing
     let rejected = harness.send(
       "GET", "/openid/v1/jwks", fields: ["accept": "application/json"])
     #expect(rejected.code == 406)
-    // Nobody signs: nobody is told of.
+    // Without signing keys, the paths are not served.
     #expect(APIHarness().send("GET", "/openid/v1/jwks").code == 404)
   }
 
-  // MARK: - Forms and warnings
+  // MARK: - Formats and warnings
 
   private static let review: JSONValue = [
     "kind": "SelfSubjectAccessReview", "apiVersion": "authorization.k8s.io/v1",

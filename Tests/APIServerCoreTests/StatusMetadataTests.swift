@@ -7,8 +7,8 @@ import Testing
 
 @testable import APIServerCore
 
-/// Labels, annotations, finalizers and owners that come with a status: what kube-apiserver 1.33
-/// keeps of them (pkg/registry, PrepareForUpdate of each status strategy).
+/// Tests which labels, annotations, finalizers and owners a status update can change, as in
+/// kube-apiserver 1.33 (pkg/registry, PrepareForUpdate of each status strategy).
 @Suite struct `Metadata with a status` {
   private static let owner: JSONValue = [
     "apiVersion": "v1", "kind": "ConfigMap", "name": "o", "uid": "u",
@@ -76,7 +76,7 @@ import Testing
       #expect(Self.contains(stored["metadata"]?[member.name], member.value), "\(member.name)")
     }
     #expect(stored["metadata"]?["generation"] == 1)
-    // Whose they are is told under the subresource.
+    // The managed fields entry names the subresource.
     let fields = stored["metadata"]?["managedFields"]?.array?.last { $0["subresource"] == "status" }
     #expect(fields?["fieldsV1"]?["f:metadata"]?["f:annotations"]?["f:a"] != nil)
   }
@@ -87,7 +87,7 @@ import Testing
     return .object(object)
   }
 
-  /// Defaults may have come to what was said.
+  /// Whether the value contains the expected members. Defaults may have added others.
   private static func contains(_ value: JSONValue?, _ expected: JSONValue) -> Bool {
     guard case .object(let members) = expected else { return value == expected }
     return members.members.allSatisfy { value?[$0.name] == $0.value }

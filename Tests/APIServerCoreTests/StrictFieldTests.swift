@@ -6,9 +6,9 @@ import Testing
 
 @testable import APIServerCore
 
-/// Bodies and answers of Kubernetes' own test
-/// (test/integration/apiserver/field_validation_test.go): what strict decoding complains of, and in
-/// which order.
+/// The bodies and responses are from Kubernetes' own test
+/// (test/integration/apiserver/field_validation_test.go). They show which errors strict decoding
+/// reports, and in which order.
 @Suite struct `Strict fields` {
   private static let path = "/apis/apps/v1/namespaces/v/deployments"
 

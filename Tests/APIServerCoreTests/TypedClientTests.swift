@@ -6,7 +6,7 @@ import Testing
 
 @testable import APIServerCore
 
-/// Clients whose types are made from OpenAPI refuse an object that lacks what is required there.
+/// Clients with types generated from OpenAPI reject an object that lacks a required field.
 @Suite struct `Typed clients` {
   private static let inputs: [RecordedInput] = {
     do {
@@ -20,7 +20,7 @@ import Testing
     guard let version = object["apiVersion"]?.string, let kind = object["kind"]?.string,
       let type = Schema.kubernetes.type(apiVersion: version, kind: kind)
     else { return ["a kind"] }
-    // An empty list comes as null from Go, too.
+    // Go also encodes an empty list as null.
     return SchemaCheck.problems(in: object, type: type, requiresFields: true, problemsMax: 9)
       .filter { JSONValue.object(object).at(RecordedPath($0.path)) == nil }.map(\.path)
   }
@@ -32,7 +32,7 @@ import Testing
     #expect(missing(response.json.object ?? JSONObject()) == [])
   }
 
-  /// Who writes a status may say little: each condition has its fields all the same.
+  /// A client may write a minimal status, but each condition must still have its required fields.
   @Test func `find in every status what its type requires`() throws {
     let cluster = RecordedCluster()
     let spec: JSONValue = ["containers": [["name": "c", "image": "i"]]]
@@ -72,7 +72,7 @@ import Testing
         body: ["status": status])
       #expect(changed.code == 200, "\(changed.body)")
       #expect(missing(changed.json.object ?? JSONObject()) == [])
-      // The same again changes nothing, although less was said than is kept.
+      // Repeating the write changes nothing, although it has fewer fields than are stored.
       let again = cluster.harness.send(
         "PATCH", "\(path)/a/status", fields: ["content-type": "application/merge-patch+json"],
         body: ["status": status])

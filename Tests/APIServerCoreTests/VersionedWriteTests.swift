@@ -13,7 +13,7 @@ import Testing
     return harness
   }
 
-  /// kubectl 1.32 and older autoscale so.
+  /// kubectl 1.32 and older use autoscaling/v1.
   @Test func `an autoscaler of version 1 is one of version 2`() {
     let harness = harness()
     let path = "/namespaces/v/horizontalpodautoscalers"

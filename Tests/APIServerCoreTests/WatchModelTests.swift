@@ -5,7 +5,7 @@ import Testing
 
 @testable import APIServerCore
 
-/// What happened to the store's ConfigMaps, as plainly as can be.
+/// A simple model of the changes to the store's ConfigMaps.
 private struct History {
   struct Map: Equatable {
     var color: String
@@ -31,7 +31,7 @@ private struct History {
   }
 }
 
-/// One client with one watch: reads what comes, and goes on elsewhere when its server ends.
+/// A client with one watch, which resumes on another server when its server stops.
 private final class Client {
   let namespace: String?
   let name: String?
@@ -64,7 +64,7 @@ private final class Client {
     read = 0
   }
 
-  /// Reads at most so many of the frames that have come.
+  /// Reads at most `limit` of the received frames.
   func read(atMost limit: Int = .max) {
     let frames = server.frames(of: watch).dropFirst(read).prefix(limit)
     read += frames.count
@@ -107,7 +107,7 @@ private final class Client {
   }
 }
 
-/// Writes at random, and keeps book.
+/// Writes at random, and records the writes in the model.
 private struct Writer {
   let harness: APIHarness
   var history = History()
@@ -160,7 +160,7 @@ private struct Writer {
         for client in clients { client.read(atMost: Int(random.below(3))) }
       default:
         guard random.below(3) == 0, alive.count > 1 else { continue }
-        // Some frames are lost on their way.
+        // Some frames are lost in transit.
         let ended = alive[Int(random.below(UInt64(alive.count)))]
         ended.kill()
         let heir = random.below(2) == 0 ? harness.startServer() : harness.server
@@ -226,7 +226,7 @@ private struct Writer {
   }
 }
 
-/// Follows a namespace and keeps the revisions only.
+/// Watches a namespace and records only the revisions.
 private final class Follower {
   let namespace: String
   private(set) var server: APIHarnessServer

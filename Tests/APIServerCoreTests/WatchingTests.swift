@@ -7,7 +7,7 @@ import Testing
 
 private let maps = "/api/v1/namespaces/w/configmaps"
 
-/// `ADDED m1 12`
+/// Summarizes each frame as in `ADDED m1 12`.
 private func summaries(_ frames: [JSONValue]) -> [String] {
   frames.map { frame in
     let name = frame["object"]?["metadata"]?["name"]?.string ?? "-"
@@ -20,7 +20,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     let harness = APIHarness(namespace: "w", maps: 2)
     let start = harness.store.revision
     let watch = harness.begin("GET", "\(maps)?watch=true&resourceVersion=\(start)")
-    // Before anything happens.
+    // The head is sent before any change.
     #expect(harness.server.heads[watch]?.code == 200)
     #expect(harness.server.heads[watch]?.fields["content-type"] == "application/json")
     #expect(harness.server.heads[watch]?.fields["cache-control"] == "no-cache, private")
@@ -56,7 +56,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     let revision = harness.store.revision
     let frames = harness.frames(of: watch)
     #expect(frames.map { $0["type"]?.string } == ["ADDED", "ADDED", "BOOKMARK"])
-    // Facts, kubectl-wire.md section 10.1.
+    // See kubectl-wire.md section 10.1.
     #expect(
       frames.last?["object"] == [
         "kind": "ConfigMap", "apiVersion": "v1",
@@ -81,7 +81,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     harness.runUntilIdle()
     let frames = harness.frames(of: watch)
     #expect(summaries(frames) == ["DELETED m0 \(left)", "ADDED m0 \(back)", "DELETED m0 \(gone)"])
-    // As it was when it was last selected.
+    // The event has the last version that matched.
     #expect(frames[0]["object"]?["data"]?["a"] == "1")
     #expect(frames[0]["object"]?["metadata"]?["labels"]?["color"] == "red")
   }
@@ -132,7 +132,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     #expect(harness.server.ended.contains(watch) == false)
     let refused = later.begin(
       APIRequest.get("\(maps)?watch=true&resourceVersion=2"))
-    // Facts, kubectl-wire.md section 6.
+    // See kubectl-wire.md section 6.
     #expect(
       later.frames(of: refused) == [
         [
@@ -157,7 +157,8 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     harness.store.compact(harness.store.revision)
     harness.server.loseHeldDeliveries(oldest: harness.store.revision)
     #expect(harness.server.core.isReady)
-    // Nothing of what it cannot know is told; the client asks from where it is, and lists.
+    // The server sends no events for the unknown range. The client resumes from its revision, and
+    // then lists.
     #expect(harness.server.ended.contains(watch) && harness.frames(of: watch).isEmpty)
     let again = harness.begin("GET", "\(maps)?watch=true&resourceVersion=\(start)")
     #expect(summaries(harness.frames(of: again)) == ["ERROR - -"])
@@ -171,7 +172,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     #expect(summaries(harness.frames(of: next)) == ["MODIFIED m1 \(harness.store.revision)"])
   }
 
-  /// Stores compact all the time: a server that starts takes what is left, half of it at least.
+  /// Stores compact continuously. A starting server loads at least half of the remaining history.
   @Test func `go on at a server that began behind a compaction`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     for number in 0..<400 { harness.put(map: 0, data: "\(number)") }
@@ -186,7 +187,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     }
     #expect(resumed(from: newest - 50) == (newest - 49...newest).map { "MODIFIED m0 \($0)" })
     #expect(resumed(from: compacted - 1) == ["ERROR - -"])
-    // A write behind it reaches all.
+    // A later write reaches all watches.
     let watch = late.begin(.get("\(maps)?watch=true&resourceVersion=\(newest - 50)"))
     harness.put(map: 0, data: "last")
     harness.runUntilIdle()
@@ -264,7 +265,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     #expect(harness.server.aborted == [stalled] && harness.server.core.watchCount == 1)
     #expect(harness.frames(of: stalled).isEmpty)
     #expect(summaries(harness.frames(of: slow)) == ["MODIFIED m0 \(revision)"])
-    // What comes too late for it is nobody's.
+    // A late event for the aborted watch is ignored.
     harness.server.inject(.writable(stalled))
     harness.server.inject(.closed(stalled))
     harness.server.inject(.writable(slow))
@@ -323,7 +324,8 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     #expect(summaries(successor.frames(of: watch)) == ["MODIFIED m0 \(changed)"])
   }
 
-  /// A server under many objects is back at once; only who goes on from before has to wait.
+  /// A server with many objects is available quickly. Only watches from an earlier revision must
+  /// wait.
   @Test func `wait for the past at a server that answers all else already`() {
     let harness = APIHarness(namespace: "w", maps: 3)
     let start = harness.store.revision

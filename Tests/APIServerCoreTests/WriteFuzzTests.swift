@@ -6,7 +6,7 @@ import Testing
 
 @testable import APIServerCore
 
-/// What clients may send, right and wrong, changed at random places.
+/// Sends valid and invalid writes with random mutations.
 @Suite struct `Writes that make no sense` {
   private static let collections = [
     "/api/v1/namespaces/v/pods", "/api/v1/namespaces/v/configmaps", "/api/v1/namespaces/v/services",
@@ -14,7 +14,7 @@ import Testing
     "/apis/autoscaling/v1/namespaces/v/horizontalpodautoscalers",
     "/apis/policy/v1/namespaces/v/poddisruptionbudgets", "/api/v1/namespaces/v/events",
   ]
-  /// Which manifest is right for which collection.
+  /// The index of the matching manifest for each collection.
   private static let manifestIndex = [0, 1, 2, 3, 1, 1, 4, 5, 6]
   private static let manifests: [JSONValue] = [
     [
@@ -88,7 +88,7 @@ import Testing
     "?propagationPolicy=Orphan",
   ]
 
-  /// Debug code is slow: CI runs more seeds in release.
+  /// Debug builds are slow, so CI runs more seeds in release.
   @Test(arguments: 1...8)
   func `are answered, and never write what is not valid`(seed: Int) {
     var random = PRNG(seed: UInt64(seed))
@@ -97,7 +97,7 @@ import Testing
     var acceptedCount = 0
     var written = WrittenObjects()
     for number in 0..<250 {
-      // Half of them are such as a client means them.
+      // Half of the requests are plausible.
       if number % 2 == 0 {
         let request = plausible(&random)
         let id = harness.server.begin(request)
@@ -131,17 +131,17 @@ import Testing
       for object in written.drain(from: harness) { ObjectCheck.check(object, "seed \(seed)") }
       check(harness, collection + "/x")
     }
-    // A tenth at least: else little would be checked of what is written.
+    // At least a tenth must succeed, or few written objects would be checked.
     #expect(acceptedCount >= 25, "\(acceptedCount) were taken")
   }
 
-  /// What a client might send that changes an object a little, in a fitting way.
+  /// Returns a plausible request that makes a small, valid change to an object.
   private func plausible(_ random: inout PRNG) -> APIRequest {
     let position = random.below(Self.collections.count)
     let collection = Self.collections[position]
     var value = Self.manifests[Self.manifestIndex[position]]
-    // Namespaces and nodes have no data, which server-side apply answers with 500 as Kubernetes
-    // does.
+    // Namespaces and nodes have no `data`, for which server-side apply returns 500, as in
+    // Kubernetes.
     if position == 4 || position == 5 { value = ["metadata": value["metadata"] ?? [:]] }
     for _ in 0..<random.below(3) { value = changed(value, &random) }
     let isNew = random.below(3) == 0
@@ -175,7 +175,7 @@ import Testing
     5: "PodDisruptionBudget", 6: "Event",
   ]
 
-  /// A leaf becomes another one of its type, or a label comes.
+  /// Replaces a leaf with another value of its type, or adds a label.
   private func changed(_ value: JSONValue, _ random: inout PRNG) -> JSONValue {
     switch value {
     case .object(let object) where !object.isEmpty:
@@ -204,7 +204,7 @@ import Testing
     texts[random.below(texts.count)]
   }
 
-  /// What was written can be read, and written again as it is.
+  /// Checks that a written object can be read and written back unchanged.
   private func check(_ harness: APIHarness, _ path: String) {
     let read = harness.send("GET", path)
     guard read.code == 200 else { return }

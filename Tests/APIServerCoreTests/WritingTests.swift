@@ -5,7 +5,7 @@ import Testing
 
 @testable import APIServerCore
 
-/// Expected codes, reasons and texts: answers of kube-apiserver 1.33.13.
+/// The expected codes, reasons and messages are those of kube-apiserver 1.33.13.
 @Suite struct `Writes of whole objects` {
   private let maps = "/api/v1/namespaces/v/configmaps"
   private let map: JSONValue = [
@@ -98,7 +98,7 @@ import Testing
       stale.json["message"]?.string
         == "Operation cannot be fulfilled on configmaps \"cf\": \(Self.modified)")
     #expect(stale.json["details"] == ["name": "cf", "kind": "configmaps"])
-    // Without a version it replaces whatever is there.
+    // Without a resourceVersion, it replaces the current object.
     #expect(harness.send("PUT", "\(maps)/cf", body: map.with("data", ["a": "4"])).code == 200)
   }
 
@@ -208,7 +208,7 @@ import Testing
       ])
   }
 
-  /// Who it says asks is whom the signed certificate would speak for.
+  /// The signed certificate would authenticate the user that the request names.
   @Test func `what asks for a certificate says who asks, whatever its writer says`() {
     let harness = APIHarness()
     let path = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
@@ -240,7 +240,7 @@ import Testing
 }
 
 extension JSONValue {
-  /// The value with one member changed: `path` is names, such as `metadata.name`.
+  /// Returns the value with one member changed. `path` is a dotted path, such as `metadata.name`.
   func with(_ path: String, _ value: JSONValue?) -> JSONValue {
     with(path.split(separator: ".").map(String.init)[...], value)
   }

@@ -9,7 +9,7 @@ import StoreClient
 import Testing
 import Transport
 
-/// What the shell does by itself: no store answers, so that the view is never filled.
+/// Tests the shell alone. No store responds, so the view is never populated.
 @Suite struct `Serving without a store` {
   private let loop: EventLoop
   private let certificates: ServingCertificates
@@ -23,7 +23,7 @@ import Transport
     let configuration = APIServerConfiguration(
       core: APICore.Configuration(entropy: 1), address: SocketAddress(.loopbackV4, port: 0),
       tls: tls)
-    // A port that nobody listens at any more.
+    // A port that no longer has a listener.
     let free = try Socket.listen(on: SocketAddress(.loopbackV4, port: 0)).localAddress()
     let client = try StoreClient(
       endpoints: [free.description], credentials: StoreCredentials(), loop: loop)
@@ -62,7 +62,7 @@ import Transport
       "apiserver_request_total{code=\"200\",group=\"\",resource=\"\","
       + "subresource=\"\",verb=\"GET\",version=\"\"} 1"
     #expect(lines.contains { $0 == count })
-    // The one that asks.
+    // This is the metrics request itself.
     #expect(
       lines.contains { $0 == "apiserver_current_inflight_requests{request_kind=\"readOnly\"} 1" })
     #expect(lines.contains { $0.hasPrefix("apiserver_request_duration_seconds_bucket{") })
@@ -104,7 +104,8 @@ import Transport
   }
 }
 
-/// An authority with a server's and an administrator's certificate, as files that go with it.
+/// A CA with a server certificate and an administrator certificate, in files that are removed with
+/// it.
 final class ServingCertificates {
   let server: TLSCredentials
   let administrator: TLSCredentials
@@ -145,7 +146,7 @@ final class ServingCertificates {
     do {
       try Files.removeTree(directory)
     } catch {
-      // A left-over folder under /tmp harms no test.
+      // A leftover directory in /tmp does not affect other tests.
       return
     }
   }

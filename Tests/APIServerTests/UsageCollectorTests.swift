@@ -7,7 +7,7 @@ import Testing
 @Suite final class `A survey of the agents` {
   private var collector = UsageCollector()
   private var fetches: [String] = []
-  /// The nodes in each answer.
+  /// The nodes in each response.
   private var responses: [RequestID: [String]] = [:]
   private var disconnected: [String] = []
   private var wakeAt: Instant?

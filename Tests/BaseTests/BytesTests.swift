@@ -20,7 +20,7 @@ import Testing
 }
 
 @Suite struct `Texts` {
-  /// U+212B and U+00C5 are one letter to Swift's `==`, and so are U+212A and K.
+  /// Swift's `==` treats U+212B and U+00C5 as equal, and also U+212A and K.
   @Test func `are the same by their bytes`() {
     let texts = [
       "", "K", "\u{212A}", "name", "Name", "\u{E5}", "a\u{30A}", "\u{C5}", "\u{212B}",
@@ -36,7 +36,7 @@ import Testing
 }
 
 @Suite struct `Plain text` {
-  /// Each byte at each place of runs of all lengths around a word's.
+  /// Tests every byte at every offset, for lengths around the word size.
   @Test func `ends at the first byte that is no ASCII or that JSON escapes`() {
     for length in 0..<20 {
       let plain = [UInt8](repeating: UInt8(ascii: "a"), count: length)

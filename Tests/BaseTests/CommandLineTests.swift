@@ -77,7 +77,7 @@ import Testing
     }
   }
 
-  // Values and refusals as Go's time.ParseDuration documents them.
+  // The valid and invalid values are from the documentation of Go's time.ParseDuration.
   @Test func `durations read as Go reads them`() throws {
     let cases: [(String, Duration)] = [
       ("5s", .seconds(5)), ("100ms", .milliseconds(100)), ("1h30m", .seconds(5400)),

@@ -2,7 +2,8 @@ import Base
 import Testing
 
 @Suite struct `Intervals against a list` {
-  /// A key of one to three letters, and its place among all such keys: the list compares these.
+  /// A key of one to three letters, and its rank among all such keys, which the list model
+  /// compares.
   private struct Key {
     let bytes: Bytes
     let rank: Int
@@ -10,7 +11,7 @@ import Testing
     init(_ random: inout PRNG) {
       let letters = (0..<1 + random.below(3)).map { _ in random.below(4) }
       bytes = Bytes(letters.map { UInt8(97 + $0) })
-      // Digits to the base of five, 0 where no letter is: a key comes before those it begins.
+      // Base-5 digits, with 0 for a missing letter, so that a prefix sorts before its extensions.
       rank = (0..<3).reduce(0) { $0 * 5 + ($1 < letters.count ? letters[$1] + 1 : 0) }
     }
   }
@@ -19,7 +20,7 @@ import Testing
   func `a key finds every range that holds it`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var tree = IntervalTree<Int>()
-    // In the order of the payloads.
+    // Ordered by payload.
     var list: [(start: Key, end: Key?, payload: Int)] = []
     for step in 0..<2000 {
       if random.below(3) > 0 || list.isEmpty {

@@ -2,7 +2,8 @@ import Base
 import Testing
 
 @Suite struct `Key tree against a sorted array` {
-  /// Keys that share long prefixes, are prefixes of each other, hold zeros, or are few bytes long.
+  /// Returns keys that share long prefixes, are prefixes of each other, contain zeros, or are very
+  /// short.
   private static func key(_ random: inout PRNG) -> Bytes {
     let number = random.below(900)
     switch random.below(5) {
@@ -40,7 +41,7 @@ import Testing
     #expect(tree.count == 0 && tree.countedTotal == 0)
   }
 
-  /// Hints grow stale here: between a prefetch and its use, leaves split, merge and are freed.
+  /// Hints become stale here: between a prefetch and its use, leaves are split, merged and freed.
   @Test(arguments: UInt64(1)...6)
   func `a prefetch changes no answer and no count`(seed: UInt64) {
     var random = PRNG(seed: seed)

@@ -33,7 +33,7 @@ import Testing
     #expect("\(CivilTime(time))" == "2024-02-29T23:59:59.007Z")
     #expect(time.rfc3339Micro == "2024-02-29T23:59:59.007000Z")
     #expect(time.rfc3339Nano == "2024-02-29T23:59:59.007000000Z")
-    // A clock that is set wrong must not end a program.
+    // An incorrect clock must not crash the program.
     #expect(WallTime(milliseconds: 253_402_300_800_000).rfc3339 == "10000-01-01T00:00:00Z")
     #expect(WallTime(milliseconds: .min).rfc3339.hasPrefix("-292275055-"))
   }

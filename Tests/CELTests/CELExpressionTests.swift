@@ -15,7 +15,7 @@ import Testing
     try evaluate(CEL.CELExpression(text)).plainText
   }
 
-  /// The texts were recorded from Kubernetes 1.33, for rules of a CustomResourceDefinition.
+  /// The messages were recorded from Kubernetes 1.33, for rules of a CustomResourceDefinition.
   @Test func `is refused in Kubernetes' words, with a mark below the place`() {
     #expect(
       compileError("self.foo > 1")
@@ -64,7 +64,7 @@ import Testing
     #expect(expression.type == .list(.int) && expression.variables == ["self"])
   }
 
-  /// The answers are those of C's and Go's printf.
+  /// The expected results are those of printf in C and Go.
   @Test(arguments: [
     ("'%.0f %.0f %.1f %.2f'.format([0.5, 1.5, 0.25, 2.675])", "0 2 0.2 2.67"),
     ("'%.2f %f %.1f'.format([99.999, -1e-9, 1e22])", "100.00 -0.000000 10000000000000000000000.0"),
@@ -77,7 +77,7 @@ import Testing
     #expect(try result(text) == expected)
   }
 
-  /// Kubernetes was recorded to end this rule for a list of 400, within its budget of a million.
+  /// Kubernetes was recorded to abort this rule for a list of 400, at its budget of one million.
   @Test func `ends where its budget does, whatever surrounds it`() throws {
     let rule = try CEL.CELExpression(
       "self.all(x, self.all(y, x + y > 0)) || true", variables: ["self": .list(.int)])
@@ -98,7 +98,8 @@ import Testing
     }
   }
 
-  /// Kubernetes was recorded to find the first 2.4 times over ten million for 200,000 texts.
+  /// Kubernetes was recorded to estimate the first rule at 2.4 times ten million for 200,000
+  /// strings.
   @Test func `is estimated by the bounds of its variables`() throws {
     let contains = try CEL.CELExpression("self.contains('a')", variables: ["self": .string])
     #expect(

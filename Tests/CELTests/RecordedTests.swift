@@ -17,7 +17,7 @@ func evaluate(_ expression: CEL.CELExpression, _ values: [String: Value] = [:])
   return try expression.evaluate(values, budget: &budget)
 }
 
-/// What Kubernetes made of expressions is replayed through a policy, in APITests.
+/// The results recorded from Kubernetes are replayed through a policy in APITests.
 @Suite struct `Expressions as they were recorded` {
   private func plain(_ value: Value) -> JSONValue {
     switch value {

@@ -47,7 +47,7 @@ import Testing
       StoredObject(key: .object(key), json: json, createRevision: 1, modRevision: 1))
   }
 
-  /// Walks among sound nodes. Each probe must arrive at its agent as it was sent.
+  /// Diagnoses a path between healthy nodes. Each probe must reach its agent unchanged.
   private func fault(_ from: String, _ to: String, listener: String = "[::]:8080") throws -> String?
   {
     let ends = try NetworkTraceRequest(from: from, to: to, namespace: "x")

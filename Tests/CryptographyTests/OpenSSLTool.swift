@@ -3,7 +3,7 @@ import Cryptography
 import Linux
 import Testing
 
-/// The openssl program, for a second opinion, with files in a folder of its own.
+/// Runs the openssl program as a reference implementation, in a temporary directory.
 final class OpenSSLTool {
   let directory: String
   private let program: String
@@ -24,7 +24,7 @@ final class OpenSSLTool {
     do {
       try Files.removeTree(directory)
     } catch {
-      // A left-over folder under /tmp harms no test.
+      // A leftover directory under /tmp affects no test.
       return
     }
   }

@@ -36,7 +36,7 @@ import Testing
     )
   }
 
-  /// Moves ciphertext, in parts of `part` bytes, until both are open.
+  /// Transfers ciphertext in chunks of `part` bytes until both sessions are open.
   private func completeHandshake(
     _ client: TLSSession, _ server: TLSSession, part: Int = .max
   ) throws {
@@ -93,7 +93,7 @@ import Testing
     #expect(!client.hasOutput)
   }
 
-  /// 100 connections that had read 3 MB once held 130 MiB until they ended.
+  /// Without this, 100 connections that had each read 3 MB would hold 130 MiB until they close.
   @Test func `an idle session gives back what a burst took`() throws {
     let (client, server) = try pair()
     try completeHandshake(client, server)
@@ -104,7 +104,7 @@ import Testing
     client.receive(ciphertext.take())
     #expect(try plaintext(client) == burst)
     #expect(client.bufferBytes < 32 << 10)
-    // And goes on.
+    // The session still works afterward.
     try server.write("more", into: &ciphertext)
     client.receive(ciphertext.take())
     #expect(try plaintext(client) == "more")
@@ -193,7 +193,7 @@ import Testing
         }
         sessions = (sessions.target, sessions.source)
       }
-      // A few bytes carry nothing: the version in a record's header (RFC 8446 section 5.1).
+      // Some bytes are ignored, such as the version in a record header (RFC 8446 section 5.1).
       #expect(server.peer.map { $0.commonName == "client" } ?? true)
       #expect(client.peer.map { $0.commonName == "server" } ?? true)
     }

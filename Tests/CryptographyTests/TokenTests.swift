@@ -19,7 +19,8 @@ import Testing
     + ".DtEhU3ljbEg8L38VWAfUAqOyKAM6-Xx-F4GawxaepmXFCgfTjDxw5djxLa8ISlSA"
     + "pmWQxfKTUJqPP3-Kg6NU1Q"
 
-  // Made by PyJWT 2 with a key of the Python package cryptography, `kid` as Kubernetes derives it.
+  // Created by PyJWT 2 with a key from the Python package cryptography. `kid` is derived as in
+  // Kubernetes.
   private static let foreignKey: Bytes = """
     -----BEGIN EC PRIVATE KEY-----
     MHcCAQEEIBKqVQuiku07Rl4g4gtJIkJaSVAWohwzlE6OcYBqJu9AoAoGCCqGSM49
@@ -71,7 +72,7 @@ import Testing
     let claims = try TokenVerifier([other, key]).claims(of: Self.foreignToken)
     #expect(
       try JSONValue(parsing: claims)["sub"]?.string == "system:serviceaccount:default:default")
-    // The RFC's token names no key: each is tried.
+    // The RFC's token has no key ID, so each key is tried.
     #expect(throws: Never.self) { try TokenVerifier([key, other]).claims(of: Self.rfcToken) }
     #expect(throws: TokenError.unknownKey(Self.foreignKeyID)) {
       try TokenVerifier([other]).claims(of: Self.foreignToken)
@@ -98,7 +99,7 @@ import Testing
     #expect(head == ["alg": "ES256", "kid": .string(try PublicKey(of: key).tokenKeyID())])
   }
 
-  /// ECDSA-Sig-Value (RFC 3279 section 2.2.3) by hand.
+  /// Encodes an ECDSA-Sig-Value (RFC 3279 section 2.2.3).
   private static func der(_ signature: Bytes) -> Bytes {
     func integer(_ bytes: [UInt8]) -> [UInt8] {
       var digits = Array(bytes.drop { $0 == 0 })

@@ -3,7 +3,7 @@ import Cryptography
 import Linux
 import Testing
 
-/// Who is believed, as Go's crypto/x509 decides it, and so etcd and kube-apiserver.
+/// Trust decisions must match Go's crypto/x509, which etcd and kube-apiserver use.
 @Suite struct `Trust in certificates` {
   private let tool: OpenSSLTool
   private let root: CertificateAuthority
@@ -57,8 +57,8 @@ import Testing
       privateKeyFile: try tool.write(name + ".key", issued.key.pem()))
   }
 
-  /// Whom a server with this file of authorities takes the client for; throws where either side
-  /// refuses the other.
+  /// Returns the client's user name as seen by a server with this CA bundle. Throws if either side
+  /// rejects the other.
   private func user(
     client: TLSCredentials, server: TLSCredentials, trusted: String
   ) throws -> String? {
@@ -87,14 +87,14 @@ import Testing
     let client = try issue("client", by: intermediate)
     let trusted = tool.path("middle.crt")
     #expect(try user(client: client, server: server, trusted: trusted) == "client")
-    // Above it nobody is believed.
+    // Certificates that the root signed directly are not trusted.
     let other = try issue("other", by: root)
     #expect(throws: TLSError.self) {
       try self.user(client: other, server: server, trusted: trusted)
     }
   }
 
-  /// `openssl x509 -text` writes such files, and editors on Windows such lines.
+  /// `openssl x509 -text` writes such files, and Windows editors write CRLF.
   @Test func `a file of authorities may hold words, an expired one and CRLF`() throws {
     let now = Machine.wallTime().milliseconds
     let past = try CertificateAuthority.create(
@@ -114,8 +114,8 @@ import Testing
     #expect(try user(client: server, server: client, trusted: trusted) == "server")
   }
 
-  /// Go looks at extended key usages alone (x509.Certificate.Verify with KeyUsages), and takes
-  /// `anyExtendedKeyUsage` for all.
+  /// Go checks only extended key usages (x509.Certificate.Verify with KeyUsages), and
+  /// `anyExtendedKeyUsage` allows all of them.
   @Test(arguments: [
     ("keyUsage=critical,keyEncipherment", true),
     ("keyUsage=critical,keyEncipherment\nextendedKeyUsage=clientAuth", true),

@@ -3,7 +3,7 @@ import DNS
 import Testing
 
 @Suite struct `DNS messages` {
-  /// These two were written by dnspython 2.9.
+  /// These two messages were written by dnspython 2.9.
   static let query =
     "12340100000100000000000103577757074578616d706c65047465737400000100010000291000000080000000"
   static let response = """

@@ -9,7 +9,8 @@ import Testing
   private static let objects = Bytes(
     (0..<3_000).map { #"{"metadata":{"name":"pod-\#($0)","uid":"\#($0 * 7_919)"}}"# }.joined())
 
-  /// Holds text, noise, rare bytes that get long codes, and matches of all lengths and distances.
+  /// Contains text, noise, rare bytes that get long codes, and matches of all lengths and
+  /// distances.
   private static let mixture: Bytes = {
     var random = PRNG(seed: 1)
     var bytes = objects.array

@@ -2,7 +2,8 @@ import Base
 import Foundation
 import Testing
 
-/// Runs a Python expression with `zlib` and `gzip`, as the judge of both directions.
+/// Runs a Python expression with `zlib` and `gzip`, as the reference for compression and
+/// decompression.
 enum Zlib {
   private static let prelude = """
     import gzip, io, sys, zlib

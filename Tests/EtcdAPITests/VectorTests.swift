@@ -61,7 +61,7 @@ import Testing
     return Bytes(bytes)
   }
 
-  /// Whether `bytes` are a message; then its encoding must give it again.
+  /// Returns whether `bytes` decode as a message. If they do, checks that the message round-trips.
   private func roundTrips<Message: ProtobufMessage>(
     _ type: Message.Type, _ bytes: Bytes
   ) throws -> Bool {
@@ -76,7 +76,7 @@ import Testing
   }
 }
 
-/// Bytes seen on the wire: the requests that etcdctl 3.4 sends and the answers of etcd 3.4.
+/// Captured bytes: requests from etcdctl 3.4 and responses from etcd 3.4.
 @Suite struct `Messages off the wire` {
   @Test func `etcd's answer to a get has its fields where they belong`() throws {
     // `etcdctl get a -w protobuf` against etcd 3.4.23.

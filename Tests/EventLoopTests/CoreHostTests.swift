@@ -4,7 +4,7 @@ import Testing
 
 @testable import EventLoop
 
-/// Says each word back, and calls "time" once the wait that it was asked for is over.
+/// A core that echoes each word, and emits "time" when a requested wait has elapsed.
 private struct Echo: Core {
   enum Event: CoreEvent { case word(String), wait(Duration), tick }
   enum Effect { case emit(String), wake(at: Instant) }
@@ -61,7 +61,7 @@ private struct Echo: Core {
       switch effect {
       case .emit(let word):
         emitted.append(word)
-        // Caused by an effect: stepped behind it, in the same turn.
+        // An event that an effect causes is processed after it, in the same loop iteration.
         if word == "again" { host.enqueue(.word("answer")) }
       case .wake(let due): host.wake(at: due)
       }

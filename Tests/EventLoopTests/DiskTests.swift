@@ -29,12 +29,12 @@ import Testing
     do {
       try Files.removeTree(root)
     } catch {
-      // A left-over folder under /tmp harms no test.
+      // A leftover directory under /tmp affects no test.
       return
     }
   }
 
-  /// Submits and waits for the outcome.
+  /// Submits the operations and waits for the outcome.
   private func run(_ operations: [DiskOperation]) -> DiskError? {
     let token = UInt64(outcomes.list.count)
     disk.submit(operations, token: DiskToken(token))
@@ -97,7 +97,7 @@ import Testing
   }
 
   @Test func `a device that fails is the kernel's number`() throws {
-    // proc(5): address 0 of this process is mapped to nothing, so access to it fails with EIO.
+    // proc(5): address 0 of this process is unmapped, so access to it fails with EIO.
     try Files.makeLink(root + "/broken", to: "/proc/self/mem")
     #expect(
       run([.write("broken", offset: 0, "x")])

@@ -118,7 +118,7 @@ import Testing
       let isHere = loop.isOnLoop
       loop.submit { isOnLoop.change { $0 = !isHere && loop.isOnLoop } }
     }
-    // No timer but the test's own bound.
+    // The only timer is the test's own timeout.
     #expect(finishes(loop) { isOnLoop.change { $0 } != nil })
     #expect(isOnLoop.change { $0 } == true)
   }

@@ -27,7 +27,7 @@ import Testing
     var watch = PeerProgressMonitor(at: Self.start)
     let stuck = Self.progress(70_000, waiting: 500_000)
     let end = (1...200).first { !watch.isPeerReading(stuck, at: Self.start + .seconds($0)) }
-    // The first look finds what was taken before.
+    // The first check sees the earlier progress.
     #expect(end == 61)
   }
 

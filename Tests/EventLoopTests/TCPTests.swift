@@ -14,7 +14,7 @@ import Testing
     loop.run(atMost: .seconds(10), until: isDone)
   }
 
-  /// A connected pair: who connected, and who was accepted.
+  /// Returns a connected client and its accepted server side.
   private func pair(
     _ host: SocketHost = .loopbackV4, marks: TCPConnection.Watermarks = .standard
   ) throws -> (client: Peer, server: Peer) {
@@ -66,7 +66,7 @@ import Testing
     #expect(server.received == "question" && client.received == "answer" && client.reason == .peer)
   }
 
-  /// As Go's servers: `http://0.0.0.0:2379` and `http://[::]:2379` are the same place.
+  /// As in Go's servers, `http://0.0.0.0:2379` and `http://[::]:2379` are equivalent.
   @Test(arguments: [SocketHost.anyV4, .anyV6])
   func `a wildcard address takes clients of both families`(_ host: SocketHost) throws {
     var peers: [SocketAddress] = []
@@ -137,7 +137,7 @@ import Testing
       let part = Bytes((0..<10_000).map { _ in UInt8(truncatingIfNeeded: generator.next()) })
       client.connection?.write(part)
       sent.write(part)
-      // Lets the kernel take what it takes.
+      // Let the kernel accept as much as it can.
       _ = loop.run(atMost: .milliseconds(1)) { false }
     }
     #expect(client.congestions == [true])
@@ -166,7 +166,7 @@ import Testing
 
   @Test func `unread input does not turn a close into a reset`() throws {
     let (client, server) = try pair()
-    // The server answers without having read what the client is still sending.
+    // The server responds without reading what the client is still sending.
     server.connection?.pauseReading()
     client.connection?.write(Bytes(Array(repeating: 1, count: 50_000)))
     #expect(!loop.run(atMost: .milliseconds(50)) { false })
@@ -199,7 +199,7 @@ import Testing
   }
 
   @Test func `a connect that takes too long is given up`() throws {
-    // A listener whose queue is full lets SYNs fall (tcp(7)): nobody ever accepts here.
+    // A listener with a full queue drops SYNs (tcp(7)), and this one never accepts.
     let socket = try Socket.listen(on: SocketAddress(.loopbackV4, port: 0), backlog: 0)
     let address = try socket.localAddress()
     var clients: [Peer] = []
@@ -260,14 +260,14 @@ import Testing
     listener.close()
   }
 
-  /// An address where nobody listens any more.
+  /// Returns an address with no listener.
   private func freeAddress() throws -> SocketAddress {
     let socket = try Socket.listen(on: SocketAddress(.loopbackV4, port: 0))
     return try socket.localAddress()
   }
 }
 
-/// Keeps what happens on a connection.
+/// Records the events of a connection.
 private final class Peer: TCPConnectionDelegate {
   var connection: TCPConnection?
   var onReceive: () -> Void = {}

@@ -30,7 +30,7 @@ import Testing
     }
   }
 
-  /// Body parts depend on the cuts and are joined.
+  /// Parses the pieces and joins the body parts, which depend on the split points.
   private func run(
     _ pieces: [Bytes], _ role: HTTP1Parser.Role
   ) -> [HTTP1Event] {

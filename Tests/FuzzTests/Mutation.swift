@@ -2,13 +2,13 @@ import Base
 import Foundation
 import Testing
 
-/// Seeds per fuzzed decoder: 50, or what `KEELSON_FUZZ_SEEDS` says (`.ci/whole`: 1,000).
+/// The seeds for each fuzzed decoder: 50, or `KEELSON_FUZZ_SEEDS` (1,000 in `.ci/whole`).
 let fuzzSeeds: Range<UInt64> = {
   let text = ProcessInfo.processInfo.environment["KEELSON_FUZZ_SEEDS"] ?? "50"
   return 0..<(UInt64(text) ?? 50)
 }()
 
-/// Damages bytes in the ways of networks, disks and attackers.
+/// Mutates bytes to simulate network errors, disk errors and attacks.
 struct Mutation {
   var random: PRNG
 
@@ -16,7 +16,7 @@ struct Mutation {
     random = PRNG(seed: seed)
   }
 
-  /// One to eight damages; now and then none, so that the way through is walked too.
+  /// Applies up to eight mutations. Sometimes it applies none, so that valid input is tested too.
   mutating func damage(_ input: [UInt8]) -> [UInt8] {
     var bytes = input
     for _ in 0..<random.below(9) { damageOnce(&bytes) }
@@ -46,7 +46,7 @@ struct Mutation {
     (0..<count).map { _ in UInt8(random.below(256)) }
   }
 
-  /// `bytes` in pieces of random length.
+  /// Splits `bytes` into pieces of random length.
   mutating func split(_ bytes: [UInt8]) -> [Bytes] {
     var pieces: [Bytes] = []
     var rest = bytes[...]
@@ -60,7 +60,7 @@ struct Mutation {
 }
 
 @Suite struct `The fuzzer itself` {
-  /// A decoder with a planted bug: it believes a length.
+  /// A decoder with a deliberate bug: it trusts a length field.
   private func overruns(_ bytes: [UInt8]) -> Bool {
     guard bytes.count >= 9, bytes[3] == 0 else { return false }
     return Int(bytes[0]) << 16 | Int(bytes[1]) << 8 | Int(bytes[2]) > bytes.count - 9

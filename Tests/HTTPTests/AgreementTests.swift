@@ -3,7 +3,7 @@ import Foundation
 import HTTP
 import Testing
 
-/// PyPI's `h2` and `hpack` in a process of their own (Fixtures/http/agreement.py).
+/// Runs PyPI's `h2` and `hpack` in a separate process (Fixtures/http/agreement.py).
 struct PythonHTTP2Peer {
   private let process = Process()
   private let input = Pipe()
@@ -26,7 +26,7 @@ struct PythonHTTP2Peer {
     try process.run()
   }
 
-  /// Blocks until the peer wrote something; empty once it has closed.
+  /// Blocks until the peer writes. Returns empty bytes once it has closed its output.
   func read() -> Bytes {
     Bytes([UInt8](output.fileHandleForReading.availableData))
   }
@@ -46,7 +46,7 @@ struct PythonHTTP2Peer {
     ).dropLast().map(String.init)
   }
 
-  /// What went wrong on the other side; empty where it agreed.
+  /// Returns the peer's error output, or an empty string if it succeeded.
   func failureMessage() -> String {
     let text = String(
       decoding: errors.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
@@ -55,7 +55,7 @@ struct PythonHTTP2Peer {
   }
 }
 
-/// Fields as agreement.py prints them.
+/// Formats fields as agreement.py prints them.
 func printed(_ fields: some Sequence<HeaderField>) -> String {
   fields.map { Hex.encode($0.name) + ":" + Hex.encode($0.value) }.joined(separator: " ")
 }
@@ -99,7 +99,7 @@ func printed(_ fields: some Sequence<HeaderField>) -> String {
   }
 }
 
-/// Requests whose bodies come back.
+/// A request whose body the server echoes.
 struct Exchange {
   var fields: HeaderFields
   var body: [UInt8]
@@ -178,7 +178,7 @@ struct Exchange {
     var exchanges: [UInt32: Exchange] = [:]
     var left = 40
     var completed = 0
-    // h2 holds us to its windows even before we can know them, unlike RFC 9113 §6.9.2.
+    // h2 enforces its windows before the client can know them, contrary to RFC 9113 §6.9.2.
     connection.receive(peer.read(), into: &events)
     while completed < 40 {
       while left > 0, exchanges.count < 8, let stream = connection.openStream() {
@@ -219,7 +219,7 @@ struct Exchange {
     return exchange
   }
 
-  /// The stream that `event` completes.
+  /// Records an event and returns the stream that it completes, if any.
   private static func record(_ event: HTTP2Event, _ exchanges: inout [UInt32: Exchange]) -> UInt32?
   {
     switch event {

@@ -98,7 +98,7 @@ import Testing
     let last = try #require(sent.last)
     #expect(last.type == 7)
     #expect(Array(last.payload[4..<8]) == bigEndian(violation.code.rawValue))
-    // Nothing is taken or said behind it.
+    // Later input is ignored and produces no output.
     server.receive(frame(6, [0, 0, 0, 0, 0, 0, 0, 0]))
     #expect(try server.sent().isEmpty)
   }
@@ -117,8 +117,8 @@ import Testing
     var events: [HTTP2Event] = []
     let sent = try frames(connection.takeOutput(into: &events))
     #expect(sent.map(\.type) == [4, 8])
-    // MAX_CONCURRENT_STREAMS 10000, INITIAL_WINDOW_SIZE 1 MiB, MAX_HEADER_LIST_SIZE as Go has it:
-    // 1 MiB and 320 bytes.
+    // MAX_CONCURRENT_STREAMS 10000, INITIAL_WINDOW_SIZE 1 MiB, and MAX_HEADER_LIST_SIZE 1 MiB + 320
+    // bytes as in Go.
     #expect(
       sent[0].payload == [0, 3, 0, 0, 0x27, 0x10, 0, 4, 0, 0x10, 0, 0, 0, 6, 0, 0x10, 1, 0x40])
     #expect(sent[1].payload == bigEndian((4 << 20) - 65_535))
@@ -246,7 +246,7 @@ import Testing
     let part = Bytes([UInt8](repeating: 7, count: 64 << 10))
     let updates =
       frame(8, bigEndian(4096)) + frame(8, stream: 1, bigEndian(4096))
-    // 128 MiB within what is one second for the server.
+    // 128 MiB without a budget refill, which is one second for the server.
     for _ in 0..<2048 / lag where server.failure == nil {
       for _ in 0..<lag {
         server.connection.sendData(stream: 1, part, endStream: false)
@@ -279,7 +279,7 @@ import Testing
   @Test func `a header section over the limit ends its stream with no harm to others`() throws {
     var server = ServerUnderTest()
     server.receive(frame(1, flags: 0x4, stream: 1, postBlock))
-    // Stored in HPACK's table, which has to follow also where the section is refused.
+    // This field enters the HPACK table, which must stay in sync even if the section is rejected.
     let stored: [UInt8] = [0x40, 1, 0x61, 1, 0x62]
     server.receive(frame(1, flags: 0x1, stream: 3, postBlock + stored))
     // 1.5 MB as literals that are not stored.

@@ -9,7 +9,7 @@ import Testing
 
   static func settings(window: UInt32) -> [UInt8] { frame(4, [0, 4] + bigEndian(window)) }
 
-  /// A server with `count` streams that have sent their headers.
+  /// Returns a server with `count` streams that have sent their headers.
   static func server(streams count: Int, window: UInt32 = 65_535) throws -> ServerUnderTest {
     var server = ServerUnderTest(settings: settings(window: window))
     for number in 0..<count {

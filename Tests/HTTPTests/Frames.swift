@@ -2,7 +2,7 @@ import Base
 import HTTP
 import Testing
 
-/// A frame as a peer writes it (RFC 9113 §4.1).
+/// Encodes a frame as a peer would (RFC 9113 §4.1).
 func frame(_ type: UInt8, flags: UInt8 = 0, stream: UInt32 = 0, _ payload: [UInt8] = []) -> [UInt8]
 {
   let length = payload.count
@@ -17,7 +17,7 @@ func bigEndian(_ value: UInt32) -> [UInt8] {
   (0..<4).map { UInt8(truncatingIfNeeded: value >> (24 - 8 * $0)) }
 }
 
-/// One frame that our side wrote.
+/// A frame written by the connection under test.
 struct SeenFrame: Equatable {
   var type: UInt8
   var flags: UInt8
@@ -25,7 +25,7 @@ struct SeenFrame: Equatable {
   var payload: [UInt8]
 }
 
-/// Cuts our output into frames; a remainder that is no whole frame fails the test.
+/// Splits output into frames. A trailing partial frame fails the test.
 func frames(_ output: Bytes?) throws -> [SeenFrame] {
   var rest = output?.array ?? []
   var list: [SeenFrame] = []
@@ -48,7 +48,7 @@ let emptySettings = frame(4)
 /// `:method POST`, `:scheme http`, `:path /`.
 let postBlock: [UInt8] = [0x83, 0x86, 0x84]
 
-/// A server behind its handshake, and the events since.
+/// A server that has completed its handshake, and the events since then.
 struct ServerUnderTest {
   var connection: HTTP2Connection
   var events: [HTTP2Event] = []

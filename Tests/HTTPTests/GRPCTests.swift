@@ -28,7 +28,7 @@ import Testing
   }
 
   @Test func `in gzip are decompressed within the same bound`() throws {
-    // A hundred times "a", by Python's gzip.
+    // "a" repeated 100 times, compressed with Python's gzip.
     let packed = try #require(Hex.decode("1f8b08000000000002034b4ca43d0000647a70af64000000")).array
     func read(_ packed: [UInt8], bytesMax: Int) throws -> [Bytes] {
       var reader = GRPCMessageReader(messageBytesMax: bytesMax, usesGzip: true)

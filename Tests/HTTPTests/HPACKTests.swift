@@ -2,7 +2,7 @@ import Base
 import HTTP
 import Testing
 
-/// An example of RFC 7541, appendix C: a block in hex, its fields, the table's size behind it.
+/// An example from RFC 7541, appendix C: a block in hex, its fields, and the resulting table size.
 struct HPACKExample: Sendable {
   let block: String
   let fields: [[String]]
@@ -155,7 +155,7 @@ func pairs(_ fields: some Sequence<HeaderField>) -> [[String]] {
     ("0082f8ff00", .badHuffman),  // a padding of more than seven bits
     ("000561", .truncated),
     ("823f00", .badTableSize(31)),  // §4.2: not at the start
-    ("3fe21f", .badTableSize(4097)),  // §6.3: above what we announced
+    ("3fe21f", .badTableSize(4097)),  // §6.3: above the advertised limit
   ])
   func `are refused by the rule that they break`(block: String, expected: HPACKError) throws {
     var decoder = HPACKDecoder(listBytesMax: 65_536)
@@ -163,7 +163,8 @@ func pairs(_ fields: some Sequence<HeaderField>) -> [[String]] {
     #expect(throws: expected) { try decoder.decode(block) }
   }
 
-  /// Somewhat too large a list is read, so that the connection goes on; a bomb is not.
+  /// A slightly oversized list is decoded so that the connection survives, but a decompression bomb
+  /// is not.
   @Test(arguments: [(17, false), (10_000, true)])
   func `indices to one large entry stop at the list's limit`(count: Int, isBomb: Bool) throws {
     var block = ByteBuffer()

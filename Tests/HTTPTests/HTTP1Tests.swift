@@ -119,7 +119,7 @@ import Testing
     #expect(Self.failure(Self.read(chunk + String(repeating: "e", count: 5000))) == .badChunk)
   }
 
-  /// Go's servers take 1 MiB (http.DefaultMaxHeaderBytes).
+  /// Go's servers accept 1 MiB (http.DefaultMaxHeaderBytes).
   @Test func `a head of almost 1 MiB is read`() {
     let line = "X: " + String(repeating: "a", count: 1019) + "\r\n"
     let text = "GET / HTTP/1.1\r\nHost: a\r\n" + String(repeating: line, count: 1020) + "\r\n"

@@ -2,7 +2,7 @@ import Base
 import HTTP
 import Testing
 
-/// RFC 9112 §3.2, and what Go's net/http makes of it.
+/// RFC 9112 §3.2, as interpreted by Go's net/http.
 @Suite struct `Targets of requests` {
   @Test(arguments: [
     ("GET", "/version", "/version", nil),

@@ -2,7 +2,7 @@ import Base
 import HTTP
 import Testing
 
-/// DATA frames that do not come in one piece.
+/// DATA frames that arrive in several pieces.
 @Suite struct `A long DATA frame` {
   private static let payload = (0..<10_000).map { UInt8(truncatingIfNeeded: $0) }
 
@@ -10,7 +10,7 @@ import Testing
     bytes.withUnsafeBytes { UInt(bitPattern: $0.baseAddress) }
   }
 
-  /// The same bytes in pieces of up to `size`.
+  /// Splits the bytes into pieces of up to `size`.
   private static func split(_ bytes: [UInt8], _ size: Int) -> [Bytes] {
     stride(from: 0, to: bytes.count, by: size).map {
       Bytes(Array(bytes[$0..<min($0 + size, bytes.count)]))

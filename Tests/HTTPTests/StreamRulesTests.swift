@@ -41,7 +41,7 @@ import Testing
   }
 
   @Test(arguments: [
-    // §5.1, half-closed (remote): data and headers behind the end.
+    // §5.1, half-closed (remote): data and headers after END_STREAM.
     (request(1, end: true) + frame(0, stream: 1, [1]), HTTP2ErrorCode.streamClosed),
     (request(1, end: true) + frame(1, flags: 0x5, stream: 1, [0x88]), .streamClosed),
     // §8.1: trailers without END_STREAM, and with a pseudo-header field.

@@ -8,7 +8,7 @@ func digest(_ byte: UInt8) -> ContentDigest {
   ContentDigest(sha256: Bytes([UInt8](repeating: byte, count: 32)))
 }
 
-/// The text of the error that `body` throws; empty where it throws none.
+/// Returns the message of the error that `body` throws, or an empty string if it succeeds.
 func errorMessage<Value>(_ body: () throws -> Value) -> String {
   if case .failure(let error) = Result(catching: body) { "\(error)" } else { "" }
 }

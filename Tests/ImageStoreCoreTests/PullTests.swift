@@ -4,7 +4,7 @@ import Testing
 
 @testable import ImageStoreCore
 
-/// A `.dockerconfigjson` in which each key is its own user's name.
+/// Returns a `.dockerconfigjson` in which each registry key is also the user name.
 func secretFile(_ keys: [String]) -> String {
   let entries = keys.map { #""\#($0)":{"username":"\#($0)","password":"p"}"# }
   return #"{"auths":{\#(entries.joined(separator: ","))}}"#
@@ -17,7 +17,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
 }
 
 @Suite struct `The plan of a pull` {
-  /// Each route that is tried while all fail in the same way.
+  /// Returns the routes that are tried if all fail with the same error.
   private func routes(_ plan: PullPlan, failing error: ImageError) -> [String] {
     var (plan, tried) = (plan, [String]())
     repeat {

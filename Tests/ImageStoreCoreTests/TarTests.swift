@@ -3,7 +3,7 @@ import Testing
 
 @testable import ImageStoreCore
 
-/// `test_image_commands.py` holds the reader against GNU tar and the writer against skopeo.
+/// `test_image_commands.py` tests the reader against GNU tar and the writer against skopeo.
 @Suite struct Tar {
   static let long = TarPath("d/" + String(repeating: "n", count: 988))
   static let frame = TarWriter.file(long, sizeBytes: 5, mode: 0o4755)

@@ -26,14 +26,14 @@ private func page(
     informer.handle(delivery, now: now, random: &random)
   }
 
-  /// Lists nothing at `revision` and begins to follow.
+  /// Completes an empty list at `revision` and starts the watch.
   private mutating func startWatching(from revision: Int64) {
     _ = informer.startListing()
     #expect(handle(page(at: revision)) == .listed([]))
     _ = informer.startWatch(StoreWatchID(1))
   }
 
-  /// How long it waits now; time passes until then.
+  /// Advances time to the end of the backoff and returns its duration.
   private mutating func advancePastBackoff() throws -> Duration {
     let due = try #require(informer.nextDue)
     let wait = due - now
@@ -59,7 +59,7 @@ private func page(
     else { return #expect(Bool(false), "there is more") }
     #expect(second.key == Bytes(value(2, mod: 9).key.array + [0]))
     #expect(second.rangeEnd == "/nodes0" && second.revision == 40)
-    // The store has moved on; the list has not.
+    // The store's revision has advanced, but the list keeps its own.
     let found = [value(1, mod: 3), value(2, mod: 9), value(3, mod: 4)]
     #expect(handle(page([found[2]], at: 44)) == .listed(found))
     #expect(informer.revision == 40)
@@ -128,7 +128,7 @@ private func page(
       waits.append(try advancePastBackoff())
     }
     #expect(waits[0] <= .milliseconds(150) && waits.last == .seconds(5))
-    // One that delivers is well again.
+    // A successful delivery resets the backoff.
     _ = handle(page(at: 40))
     _ = informer.startWatch(StoreWatchID(1))
     #expect(handle(.events(revision: 41, [])) == .changed([]))
@@ -155,7 +155,7 @@ private func page(
     informer.requireRevision(42)
     #expect(informer.dueAction(now: now) == .requestProgress(StoreWatchID(1)))
     #expect(informer.dueAction(now: now) == nil && informer.nextDue == nil)
-    // Its member lags behind: it is asked again in a while.
+    // The member lags, so the request is repeated later.
     _ = handle(.events(revision: 41, []))
     #expect(informer.dueAction(now: now) == nil)
     #expect(informer.nextDue == now + Informer.progressRequestInterval)

@@ -86,7 +86,7 @@ private func at(_ milliseconds: Int64) -> Instant {
       queue.runTimers(due)
       now = due
     }
-    // 5 ms doubled, with up to half as much again.
+    // 5 ms, doubled for each failure, plus up to 50% jitter.
     for (failures, delay) in delays.prefix(12).enumerated() {
       let base = Duration.milliseconds(5 << failures)
       #expect(delay >= base && delay <= base + base / 2)
@@ -114,7 +114,7 @@ private func at(_ milliseconds: Int64) -> Instant {
     queue.finish("a", .failed, requirements: [], now: at(0), random: &random)
     queue.add("a")
     #expect(queue.dequeue() == "a")
-    // Its timer is void: the key was planned.
+    // The backoff timer is obsolete, because the key was planned.
     queue.finish("a", .done(requeueAfter: nil), requirements: [], now: at(1), random: &random)
     queue.runTimers(at(60_000))
     #expect(queue.dequeue() == nil)

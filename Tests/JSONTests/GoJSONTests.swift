@@ -3,7 +3,7 @@ import JSON
 import Testing
 
 @Suite struct `JSON as Go writes it` {
-  /// The annotation is kubectl 1.33's (`create --save-config --dry-run=client`).
+  /// The expected annotation comes from kubectl 1.33 (`create --save-config --dry-run=client`).
   @Test func `members by name, HTML escaped, numbers as float64`() throws {
     let text = #"""
       {"kind": "ConfigMap", "apiVersion": "v1", "binaryData": null, "data": {

@@ -22,7 +22,7 @@ import Testing
   @Test(arguments: [
     "", "[]", "7", "{", "{}}", #"{"a":1,}"#, #"{"a" 1}"#, #"{"a":tru}"#, #"{"a":01}"#,
     #"{"a":-}"#, #"{"a":"\x"}"#, #"{"a":"b}"#, "{\"a\":\"\u{1}\"}",
-    // Whole ones that are for the parser.
+    // Valid JSON that only the full parser supports.
     #"{"a":1.5}"#, #"{"a":1e3}"#, #"{"a":"é"}"#, #"{"a":"\u00e9"}"#,
     #"{"a":{"b":1},"a":{"b":2}}"#, #"{"a":[{"b":{"c":1,"c":2}}]}"#, #"{"a\/b":1}"#,
   ])
@@ -30,7 +30,7 @@ import Testing
     #expect(JSONOutline(Bytes(text)) == nil)
   }
 
-  /// What has an outline is an object to the parser too, and says the same in the same places.
+  /// Any text with an outline must parse as an object with the same members.
   @Test(arguments: 0..<40) func `agrees with the parser`(seed: UInt64) throws {
     var random = PRNG(seed: seed)
     var outlined = 0

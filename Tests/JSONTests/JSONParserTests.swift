@@ -104,7 +104,7 @@ private func parse(_ text: String) throws -> JSONValue { try JSONValue(parsing: 
     #expect(throws: JSONError(reason: reason, line: line, column: column)) { try parse(text) }
   }
 
-  // Unicode 15 table 3-7: overlong forms, surrogates, beyond U+10FFFF, cut sequences.
+  // Unicode 15 table 3-7: overlong forms, surrogates, values beyond U+10FFFF, truncated sequences.
   @Test(
     arguments: [
       [0xC0, 0xAF], [0xE0, 0x80, 0xAF], [0xED, 0xA0, 0x80], [0xF4, 0x90, 0x80, 0x80], [0xE2, 0x82],

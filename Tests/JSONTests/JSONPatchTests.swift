@@ -106,7 +106,7 @@ import Testing
     #expect(try patch.apply(to: try json(target)) == (try json(result)))
   }
 
-  /// kube-apiserver 1.33.4 answered patches of these forms so.
+  /// The expected results were recorded from kube-apiserver 1.33.4.
   @Test(arguments: [
     (#""op":"replace","path":"/b","value":0"#, #"{"a":[1,2],"b":0}"#),
     (#""op":"replace","path":"/b/c","value":0"#, nil),
@@ -139,7 +139,7 @@ import Testing
     #expect(throws: JSONPatchError.tooManyOperations(10_001)) { try JSONPatch(many) }
   }
 
-  /// Each copy doubles the value: 2^40 values were it not bounded.
+  /// Each copy doubles the value, which would give 2^40 values without a limit.
   @Test func `copies do not grow without end`() throws {
     let doubling = JSONValue.array(
       Array(repeating: ["op": "copy", "from": "/a", "path": "/a/-"], count: 40))

@@ -8,7 +8,7 @@ private func share(_ text: String, _ subtrees: inout SharedSubtrees) throws -> J
 
 private let container = #"{"name":"main","image":"registry.k8s.io/pause:3.10","args":["a{","b]"]}"#
 
-/// Where the members of an object lie in memory.
+/// Returns the memory address of an object's members.
 private func address(_ value: JSONValue?) -> UInt? {
   value?.object?.members.withUnsafeBufferPointer { UInt(bitPattern: $0.baseAddress) }
 }
@@ -25,7 +25,7 @@ private func address(_ value: JSONValue?) -> UInt? {
     #expect(second == (try JSONValue(parsing: Bytes(texts[1]))))
     #expect(address(first["labels"]) == address(second["labels"]))
     #expect(address(first["containers"]?[0]) == address(second["containers"]?[0]))
-    // Nobody asked for these.
+    // Members that are not listed for sharing are not shared.
     #expect(address(first["other"]?[0]) != address(second["other"]?[0]))
   }
 
@@ -66,7 +66,7 @@ private func address(_ value: JSONValue?) -> UInt? {
       let alone = #expect(throws: JSONError.self) { try JSONValue(parsing: Bytes(text)) }
       let shared = #expect(throws: JSONError.self) { try share(text, &subtrees) }
       #expect(alone == shared, "\(text)")
-      // An error loses nothing of what was there.
+      // An error does not discard existing entries.
       _ = try share(#"{"labels":{"application":"one","tier":"web"}}"#, &subtrees)
     }
   }
@@ -136,7 +136,7 @@ private func address(_ value: JSONValue?) -> UInt? {
     }
   }
 
-  /// The texts begin alike, so each is first compared with the one before it.
+  /// The texts have a common prefix, so each is first compared with the previous one.
   @Test(arguments: 0..<20) func `a damaged text reads as without sharing`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var subtrees = SharedSubtrees(below: ["a"])

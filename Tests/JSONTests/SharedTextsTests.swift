@@ -6,7 +6,7 @@ private func share(_ text: String, _ subtrees: inout SharedSubtrees) throws -> J
   try JSONValue(parsing: Bytes(text), sharing: &subtrees)
 }
 
-/// Where a text's bytes lie in memory.
+/// Returns the memory address of a string's bytes.
 private func address(_ value: JSONValue?) -> UInt? {
   value?.string?.utf8.withContiguousStorageIfAvailable { UInt(bitPattern: $0.baseAddress) }
 }
@@ -32,7 +32,7 @@ private func address(_ value: JSONValue?) -> UInt? {
     #expect(address(values[0]) == address(values[1]))
   }
 
-  /// They meet in the table, which looks at the first and the last eight bytes.
+  /// These collide in the table, which hashes only the first and last eight bytes.
   @Test func `texts that differ in the middle stay apart`() throws {
     var subtrees = SharedSubtrees(below: ["labels"])
     let texts = ["a", "b", "a", "é"].map { "12345678\($0.utf8.count == 1 ? $0 + "." : $0)12345678" }
@@ -53,7 +53,8 @@ private func address(_ value: JSONValue?) -> UInt? {
     #expect(try share(#"["12345678..12345678"]"#, &subtrees)[0] == "12345678..12345678")
   }
 
-  /// Names are longer than what a `String` holds in itself.
+  /// The lengths straddle the range of interned strings, which starts above `String`'s inline
+  /// capacity.
   @Test(arguments: [15, 16, 17, 63, 64, 65]) func `texts of any length`(count: Int) throws {
     var subtrees = SharedSubtrees(below: ["labels"])
     for letter in ["x", "y", "x"] {
@@ -62,7 +63,7 @@ private func address(_ value: JSONValue?) -> UInt? {
     }
   }
 
-  /// A parser's own arrays grow with what it reads; what it gives must not keep their room.
+  /// The parser's stacks grow while parsing. Its results must not retain that capacity.
   @Test func `objects and arrays have no more room than they need`() throws {
     let inner = (0..<12).map { #"{"a":\#($0),"b":[\#($0)],"c":{}}"# }.joined(separator: ",")
     let first = try JSONValue(parsing: Bytes(#"{"first":{"list":[\#(inner)]},"second":1}"#))

@@ -18,7 +18,7 @@ private func parseError(_ text: String, _ options: YAMLOptions = YAMLOptions()) 
   }
 }
 
-/// Equal but for how a float is written.
+/// Whether the values are equal, ignoring how floats are written.
 private func isEquivalent(_ left: JSONValue, _ right: JSONValue) -> Bool {
   switch (left, right) {
   case (.number(let left), .number(let right)): left == right || left.double == right.double
@@ -33,7 +33,7 @@ private func isEquivalent(_ left: JSONValue, _ right: JSONValue) -> Bool {
   }
 }
 
-/// What PyYAML reads and refuses, as Fixtures/yaml/record.py recorded it.
+/// The inputs that PyYAML accepts and rejects, recorded by Fixtures/yaml/record.py.
 private func recorded() throws -> JSONValue { try recorded("pyyaml.json") }
 
 private func recorded(_ name: String) throws -> JSONValue {
@@ -113,7 +113,7 @@ private func randomString(_ random: inout PRNG) -> String {
     }
   }
 
-  /// sigs.k8s.io/yaml, which kubectl reads manifests with, takes YAML 1.1's words.
+  /// sigs.k8s.io/yaml, which kubectl uses for manifests, resolves plain scalars as in YAML 1.1.
   @Test func `plain words mean what they mean to kubectl`() throws {
     for randomString in ["y", "Y", "yes", "Yes", "YES", "on", "On", "ON", "true", "True", "TRUE"] {
       #expect(try parse("a: \(randomString)") == ["a": true])
@@ -200,7 +200,7 @@ private func randomString(_ random: inout PRNG) -> String {
   }
 }
 
-/// YAML 1.2.2 section 5.2, and what people put together.
+/// YAML 1.2.2 section 5.2, and concatenated files.
 @Suite struct `Encodings of YAML` {
   private static let text = "a: \"\u{E4} \u{1F600}\"\r\nb:\r\n- c\r\n"
   private static let value: JSONValue = ["a": "\u{E4} \u{1F600}", "b": ["c"]]
@@ -235,7 +235,7 @@ private func randomString(_ random: inout PRNG) -> String {
     }
   }
 
-  /// As Go reads texts: a broken character is as many as it has bytes.
+  /// As in Go, each byte of an invalid sequence is replaced separately.
   @Test func `bytes that are no text become U+FFFD each`() throws {
     #expect(try values(Array("a: !!binary 4oJB".utf8)) == [["a": "\u{FFFD}\u{FFFD}A"]])
   }
@@ -254,7 +254,7 @@ private func randomString(_ random: inout PRNG) -> String {
     // The first file's last line has no line break.
     #expect(try values(Array("a: x\u{FEFF}a: z\n".utf8)) == [["a": "x"], ["a": "z"]])
     #expect(try values(Array("a: |\n  x\u{FEFF}a: z".utf8)) == [["a": "x\n"], ["a": "z"]])
-    // In front of an indented line, and within quotes, the character is part of the text.
+    // At the start of an indented line, and within quotes, the mark is content.
     #expect(try values(Array("a: |\n  \u{FEFF}x\n  y\n".utf8)) == [["a": "\u{FEFF}x\ny\n"]])
     #expect(try values(Array("a: 'x\u{FEFF}y'".utf8)) == [["a": "x\u{FEFF}y"]])
   }
@@ -323,7 +323,7 @@ private func randomString(_ random: inout PRNG) -> String {
 }
 
 @Suite struct `YAML from anyone` {
-  /// Whatever the bytes are: read or refused, at a line that exists.
+  /// Any input is either parsed, or rejected at a line that exists.
   @Test func `mutated documents never trap`() throws {
     let texts = try #require(try recorded()["read"]?.array).compactMap { $0["yaml"]?.string }
     let alphabet = Array("-:?,[]{}#&*!|>'\"%@`\t\n\r \\ax0~<=\u{FF}".utf8)

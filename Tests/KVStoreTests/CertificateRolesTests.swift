@@ -3,7 +3,7 @@ import EtcdAPI
 import KVStore
 import Testing
 
-/// The roles of the design: one role `node` covers every node.
+/// The standard roles, in which the single role `node` covers every node.
 private let document: Bytes = """
   {"roles": [
     {"name": "node", "permissions": [
@@ -24,7 +24,7 @@ private func node(_ name: Bytes) -> ClientIdentity {
   ClientIdentity(commonName: name, organizations: ["node"])
 }
 
-/// A store with the roles in force and something of everybody's in it.
+/// Returns a store with the roles enabled and keys for each client.
 private func makeStoreWithRoles() throws -> Store {
   let store = Store()
   store.identity = root
@@ -122,7 +122,7 @@ private func makeStoreWithRoles() throws -> Store {
     #expect(throws: KVError.permissionDenied) { try store.delete("/logs/1", prevKv: true) }
     #expect(throws: KVError.permissionDenied) { try store.range("/logs/1") }
     try store.delete("/logs/", "/logs0")
-    // Neighbouring permissions join.
+    // Adjacent permissions are merged.
     _ = try store.range("/a", "/c")
     #expect(throws: KVError.permissionDenied) { try store.range("/a", "/c0") }
   }
@@ -224,7 +224,7 @@ private func makeStoreWithRoles() throws -> Store {
     try store.put("/registry/secrets/ns/db", "seen")
     try store.delete("/nodes/n1/grants/registry/secrets/ns/db")
     try store.put("/registry/secrets/ns/db", "not for n1")
-    // Granted again before anybody looked: the gap must still not be shown.
+    // Granted again before the next pump. Events from the gap must still not be delivered.
     try store.put("/nodes/n1/grants/registry/secrets/ns/db")
     let responses = store.pump()[4] ?? []
     let values = responses.flatMap(\.events).compactMap(\.kv?.value)

@@ -31,7 +31,7 @@ import Testing
     }
   }
 
-  /// etcd 3.4 looks at all puts first; 3.6 goes through the operations once (`checkTxn`).
+  /// etcd 3.4 checks all puts first; 3.6 checks the operations in one pass (`checkTxn`).
   @Test func `of two errors in a transaction the first one counts`() {
     let read = RequestOp(request: .range(RangeRequest(key: "a", revision: 2)))
     let write = RequestOp(request: .put(PutRequest(key: "a", lease: 9)))

@@ -5,7 +5,7 @@ import KVStore
 import Protobuf
 import Testing
 
-/// A store with everything that a checkpoint holds.
+/// Returns a store that uses every part of a checkpoint.
 private func makeFullStore() throws -> Store {
   let store = Store(segmentBytes: 1024)
   store.identity = ClientIdentity(commonName: "admin", organizations: ["root"])
@@ -39,7 +39,7 @@ private let batch = CommandBatch(
     .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
     .appending(path: "Fixtures/kvstore")
 
-  /// Compares with what an earlier build wrote, so that no format changes unnoticed.
+  /// Compares with the golden file from an earlier build, so that no format changes unnoticed.
   private func golden(_ name: String, _ bytes: Bytes) throws -> Bytes {
     let file = Self.directory.appending(path: name)
     if ProcessInfo.processInfo.environment["UPDATE_FIXTURES"] == "1" {
@@ -120,7 +120,7 @@ private let batch = CommandBatch(
     }
   }
 
-  /// Checksums are made good again, so that damage reaches what lies behind them.
+  /// Checksums are recomputed, so that the damage reaches the code behind the checksum check.
   @Test(arguments: UInt64(1)...4)
   func `damaged checkpoints are refused or read, and never trap`(seed: UInt64) throws {
     let store = try makeFullStore()
@@ -207,7 +207,7 @@ private let batch = CommandBatch(
     return bytes
   }
 
-  /// Restores and then does everything with what came out.
+  /// Restores a checkpoint and exercises the result.
   private static func use(_ manifest: Bytes, _ segments: [Bytes]) -> Bool {
     do throws(KVFormatError) {
       var restoration = try KeySpaceRestorer(

@@ -21,7 +21,7 @@ import Testing
     while store.space.isCompacting { store.space.compactSlice(bytesMax: 1000, leavesHoles: true) }
   }
 
-  /// Counts the first segments that are gone.
+  /// The number of initial segments that were replaced.
   private var rewritten: Int { Set(first).subtracting(store.space.segments).count }
 
   private func restarted() throws -> Store {
@@ -67,7 +67,7 @@ import Testing
     finish()
     #expect(rewritten == 1)
     #expect(try store.range("k", "l") == expected)
-    // Without holes the manifest is one of version 1 again.
+    // Without holes, the manifest is version 1 again.
     let manifest = store.space.checkpoint().manifest
     #expect(manifest[4] == 1)
   }

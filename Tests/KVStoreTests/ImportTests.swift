@@ -26,7 +26,7 @@ import Testing
     _ = store.pump()
     #expect(try store.range("a", "z").kvs == copied.reversed().map(\.kv))
     #expect(throws: KVError.compacted) { try store.range("a", revision: 49) }
-    // One revision may come in two requests.
+    // One revision may span two requests.
     let later = [
       Event(type: .delete, kv: KeyValue(key: "a", modRevision: 51)), Self.put("c", at: 51),
     ]

@@ -65,8 +65,8 @@ import Testing
     #expect(store.space.revision == 4)
   }
 
-  /// Seed 1523 of the simulator: a member that had restored its state ended them in another order
-  /// than one that still had a renewed lease at its old place.
+  /// Simulator seed 1523: a member that had restored its state expired the leases in a different
+  /// order than one that still had a renewed lease at its old queue position.
   @Test func `leases that end in one batch end by expiry, also where one was renewed`() throws {
     let store = Store()
     try store.grant(5, ttl: 10)
@@ -113,7 +113,7 @@ import Testing
     try store.put("a")
   }
 
-  /// As etcd 3.4: what is there can be rescued.
+  /// As in etcd 3.4, so that the existing data can be recovered.
   @Test func `a corrupt cluster takes no writes and serves what it has`() throws {
     let store = Store()
     try store.put("a")

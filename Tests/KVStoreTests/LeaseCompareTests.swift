@@ -3,7 +3,7 @@ import EtcdAPI
 import KVStore
 import Testing
 
-/// Compares on the lease of a key (etcd applyCompare): fences of a holder of a lease rest on them.
+/// Compares on a key's lease (etcd applyCompare). The fences of lease holders depend on them.
 @Suite struct `Compares of leases` {
   @Test(arguments: ["", "x"])
   func `hold for the key's own lease only`(value: String) throws {

@@ -4,7 +4,7 @@ import KVStore
 import Protobuf
 import Testing
 
-/// What a file on a disk would hold, in memory; not always what was asked for.
+/// An in-memory stand-in for a mapped file, whose content can be altered.
 private final class MappedCopy: MappedFile {
   let bytes: UnsafeRawBufferPointer
   private(set) var releases = 0
@@ -27,7 +27,7 @@ private final class MappedCopy: MappedFile {
 @Suite struct `Mapped segments` {
   private static let every = RangeRequest(key: Bytes([0]), rangeEnd: Bytes([0]))
 
-  /// Whether the store takes a file with these bytes for a segment's.
+  /// Returns whether the store accepts a file with these bytes for the segment.
   private func map(_ id: SegmentID, to bytes: Bytes, in store: Store) -> Bool {
     store.space.map(id, to: MappedCopy(bytes))
   }
@@ -39,7 +39,7 @@ private final class MappedCopy: MappedFile {
 
   private func unmapped(_ store: Store) -> [SegmentID] { store.space.unmappedSegments }
 
-  /// A store with history in sealed segments, each in a file.
+  /// Returns a store whose history is in mapped sealed segments.
   private func mapped() throws -> Store {
     let store = Store(segmentBytes: 1024)
     for number in 0..<200 { try store.put(Bytes("key \(number % 50)"), Bytes("value \(number)")) }

@@ -1,13 +1,13 @@
 import Base
 import EtcdAPI
 
-/// The key space as a list of everything that ever happened, searched from front to back: slow,
-/// obvious, and written from etcd's rules, not from our code.
+/// A reference model of the key space as a linearly searched list of changes. It is slow, simple,
+/// and written from etcd's rules rather than from the implementation.
 struct Model {
   struct Change {
     let revision: Int64
     let key: Bytes
-    /// nil: a deletion.
+    /// The new value, or nil for a deletion.
     let value: KeyValue?
   }
 
@@ -39,7 +39,7 @@ struct Model {
     self.revision = main
   }
 
-  /// Gives the number of keys deleted.
+  /// Returns the number of deleted keys.
   mutating func delete(_ start: Bytes, _ end: Bytes, in revision: Int64? = nil) -> Int {
     let main = revision ?? self.revision + 1
     let found = values(start, end, at: main)
@@ -53,17 +53,17 @@ struct Model {
     for key in keys { _ = delete(key, "", in: main) }
   }
 
-  /// Keys that a lease holds now.
+  /// Returns the keys currently attached to a lease.
   func keys(of lease: Int64) -> [Bytes] {
     values("\0", "\0", at: revision).filter { $0.lease == lease }.map(\.key)
   }
 
-  /// What a watch of a range is told from `first` on, as events with their previous values.
+  /// Returns the expected events, with previous values, for a watch of a range from `first`.
   func events(_ start: Bytes, _ end: Bytes, from first: Int64) -> [Event] {
     var events: [Event] = []
     for change in changes where change.revision >= first && contains(start, end, change.key) {
       let previous = value(change.key, at: change.revision - 1)
-      // What a compaction removed cannot be shown.
+      // A compacted previous value is not reported.
       let isKept = change.revision > compacted
       events.append(
         Event(

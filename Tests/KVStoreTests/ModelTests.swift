@@ -4,8 +4,8 @@ import KVStore
 import Protobuf
 import Testing
 
-/// Thousands of seeded steps against `Model`: writes, reads at old revisions, compactions in
-/// slices, leases, watches that start late, fall behind and catch up, and restarts from
+/// Runs thousands of seeded steps against `Model`: writes, reads at old revisions, incremental
+/// compactions, leases, watches that start in the past, fall behind and catch up, and restarts from
 /// checkpoints.
 @Suite struct `Key space against a list of everything that happened` {
   @Test(arguments: UInt64(1)...6)
@@ -272,7 +272,7 @@ private struct ModelRun {
     store.space.setCongested(stream: stream, congested.contains(stream))
   }
 
-  /// What each watch must now be told, and that it was told exactly that.
+  /// Pumps, and checks that each watch received exactly the expected events.
   mutating func pump() throws {
     let responses = store.pump(bytesMax: 64 + random.below(4096))
     var kept: [ModelWatch] = []
@@ -309,7 +309,8 @@ private struct ModelRun {
     watches = kept
   }
 
-  /// No revision is split over two responses, and the header is not behind its events.
+  /// Checks that no revision is split over two responses, and that no header is older than its
+  /// events.
   private func checkRevisionsNotSplit(_ responses: [WatchResponse]) {
     var last: Int64 = 0
     for response in responses {
@@ -322,7 +323,8 @@ private struct ModelRun {
 
   // MARK: Restart
 
-  /// A checkpoint, written and read, is the same state; the watches go over to it.
+  /// Restarts from a checkpoint, which must restore the same state, and transfers the watches to
+  /// it.
   mutating func restart() throws {
     let checkpoint = store.space.checkpoint()
     var restoration = try KeySpaceRestorer(

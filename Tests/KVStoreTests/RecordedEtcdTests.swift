@@ -5,7 +5,8 @@ import KVStore
 import Protobuf
 import Testing
 
-/// Replays what a real etcd was asked (Fixtures/kvstore/record.py) and compares byte for byte.
+/// Replays requests recorded from a real etcd (Fixtures/kvstore/record.py) and compares the
+/// responses byte for byte.
 @Suite struct `Answers are those of a recorded etcd` {
   private static let directory = URL(filePath: #filePath)
     .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
@@ -46,7 +47,7 @@ import Testing
     return Bytes(bytes)
   }
 
-  /// The recorded member's identity: our answers carry the same.
+  /// Returns the recorded member's header, which the replayed responses also use.
   private static func header(_ hex: String) throws -> ResponseHeader {
     let response = try LeaseGrantResponse(decoding: try #require(bytes(hex)))
     return try #require(response.header)
@@ -60,7 +61,7 @@ private struct Replay: ~Copyable {
 
   init() {}
 
-  /// The line's rest as the recorder writes it.
+  /// Returns the result of a request in the recorder's line format.
   mutating func outcome(_ method: String, _ request: Bytes) -> String {
     do throws(KVError) {
       if method == "Watch/Watch" { return "= " + (try watch(request)) }
@@ -72,7 +73,7 @@ private struct Replay: ~Copyable {
     }
   }
 
-  /// All events that a watch gives, as one response without anything else.
+  /// Returns all events of a watch, combined into one response without other fields.
   private mutating func watch(_ request: Bytes) throws(KVError) -> String {
     let create: WatchCreateRequest = try RequestCheck.decode(request)
     var output = WatchOutput()

@@ -3,7 +3,7 @@ import EtcdAPI
 import KVStore
 import Protobuf
 
-/// A key space with one member's client in front of it: requests in, decoded responses out.
+/// A test wrapper for a key space that applies requests and returns decoded responses.
 final class Store {
   static let member = NodeID(7)
   static let header = ResponseHeader(clusterID: 1, memberID: 7, raftTerm: 3)
@@ -18,7 +18,7 @@ final class Store {
     space = KeySpace(configuration: KeySpaceConfiguration(segmentBytes: segmentBytes))
   }
 
-  /// Applies one command as a batch of its own and gives the encoded response.
+  /// Applies one command in its own batch and returns the encoded response.
   func apply(_ kind: KVCommand.Kind, _ body: Bytes) throws(KVError) -> Bytes {
     requests += 1
     let command = KVCommand(
@@ -47,7 +47,7 @@ final class Store {
     try RequestCheck.decode(try apply(kind, body.encoded))
   }
 
-  /// Lets time pass: ends leases that are due.
+  /// Advances the cluster time, which expires the leases that are due.
   func advanceTime(seconds: UInt64) {
     time += seconds * 1000
     var outcomes = AppliedOutcomes()
@@ -144,7 +144,7 @@ final class Store {
       header: Store.header, into: &watches)
   }
 
-  /// Pumps until nothing is left and gives what each stream got since, in order.
+  /// Pumps until no work is left, and returns each stream's new responses in order.
   func pump(bytesMax: Int = 1 << 20) -> [UInt64: [WatchResponse]] {
     while pumpOnce(bytesMax: bytesMax) {}
     return takeResponses()
@@ -157,7 +157,7 @@ final class Store {
       into: &watches)
   }
 
-  /// What was said since without a pump, per stream.
+  /// Returns each stream's pending responses, without pumping.
   func takeResponses() -> [UInt64: [WatchResponse]] {
     var responses: [UInt64: [WatchResponse]] = [:]
     for item in watches.items {

@@ -4,14 +4,14 @@ import KVStore
 import Testing
 
 @Suite struct `Watchers that are behind` {
-  /// Pumps until nothing is left, and returns how often that was.
+  /// Pumps until no work is left, and returns the number of pumps.
   private func pumps(of store: Store) -> Int {
     var count = 1
     while store.pumpOnce() { count += 1 }
     return count
   }
 
-  /// A pump reads 32,768 records. Each watcher by itself would take 600 pumps in all.
+  /// A pump reads 32,768 records. Separate scans for each watcher would take 600 pumps.
   @Test(arguments: [1, 1000] as [UInt64])
   func `a thousand nodes read the log together`(streams: UInt64) throws {
     let store = Store()

@@ -3,7 +3,7 @@ import EtcdAPI
 import KVStore
 import Testing
 
-/// etcd's rules of watches (api semantics of 3.6; the guarantees of etcd.io "API guarantees").
+/// Tests etcd's watch semantics (the 3.6 API, and "API guarantees" on etcd.io).
 @Suite struct `Watches follow etcd` {
   @Test func `ids count from 0 per stream and created comes first`() throws {
     let store = Store()
@@ -160,7 +160,8 @@ import Testing
     #expect(parts.allSatisfy { $0.encodedLength < Limits.requestBytesMax })
   }
 
-  /// etcd 3.6 sendFragments: a fragment is below the limit, unless one event alone is not.
+  /// As in sendFragments of etcd 3.6, a fragment is smaller than the limit unless a single event
+  /// exceeds it.
   @Test(arguments: [(2_000, [1, 1, 1, 1, 1, 1, 1, 1]), (8_400, [2, 2, 2, 2]), (1 << 20, [8])])
   func `fragments are as large as one request may be`(_ limit: Int, _ counts: [Int]) throws {
     let store = Store(segmentBytes: 1 << 20)

@@ -3,7 +3,7 @@ import EtcdAPI
 import KVStore
 import Testing
 
-/// etcd's rules of writes: api semantics as in facts of etcd 3.6 (apply.go, v3rpc/key.go).
+/// Tests the write semantics of etcd 3.6 (apply.go, v3rpc/key.go).
 @Suite struct `Writes follow etcd` {
   @Test func `an empty store is at revision 1 and the first write makes 2`() throws {
     let store = Store()

@@ -7,7 +7,7 @@ import Testing
   private let simulation: Simulation
   private let leader: Simulation.Replica
 
-  /// Starts with the keys `a` and `b` reconciled by one copy.
+  /// Starts with the keys `a` and `b` reconciled by one replica.
   init() throws {
     simulation = try Simulation()
     simulation.configuration.concurrency = 2
@@ -252,7 +252,7 @@ import Testing
     simulation.run()
     leader.isIsolated = true
     for _ in 0..<100 where !leader.runs.isEmpty { simulation.step() }
-    // A program may need the grace period of a second to end.
+    // A program may need the one-second grace period to exit.
     simulation.run(seconds: 0.9)
     #expect(leader.runs.isEmpty)
     #expect(leader.core.status.notReadyReason != nil)
@@ -381,7 +381,7 @@ import Testing
     #expect(simulation.log.count > 20)
     simulation.faults = .never
     for replica in simulation.replicas { (replica.isPaused, replica.isIsolated) = (false, false) }
-    // Both copies may have been told to stop.
+    // Both replicas may have been stopped.
     simulation.start()
     simulation.run(seconds: 45)
     let desired = simulation.store.values("/d/")

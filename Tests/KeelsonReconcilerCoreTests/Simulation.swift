@@ -3,8 +3,8 @@ import EtcdAPI
 import KeelsonReconcilerCore
 import Testing
 
-/// Copies of a reconciler on a model store. Its program prints the desired value in upper case.
-/// Every step checks the safety properties.
+/// Runs replicas of a reconciler on a model store. The simulated program prints the desired value
+/// in upper case. Every step checks the safety properties.
 final class Simulation {
   final class Replica {
     var core: PrefixReconciler
@@ -13,9 +13,9 @@ final class Simulation {
     /// The next revision of each watch.
     var watches: [StoreWatchID: (request: WatchCreateRequest, next: Int64)] = [:]
     var runs: [Bytes: (value: Bytes?, isCancelled: Bool)] = [:]
-    /// A paused copy receives no events, and an isolated one no responses.
+    /// A paused replica receives no events, and an isolated one receives no responses.
     var isPaused = false
-    /// Whether the copy has taken no step since a pause, and so may still have runs.
+    /// Whether the replica has not run a step since it was paused, and so may still have runs.
     var wasPaused = false
     var isIsolated = false
     var hasStopped = false
@@ -72,7 +72,7 @@ final class Simulation {
     return replicas[replicas.count - 1]
   }
 
-  /// The copy's requests in flight may still be applied.
+  /// Removes the replica. Its requests in flight may still be applied.
   func kill(_ replica: Replica) { replicas.removeAll { $0 === replica } }
 
   func run(seconds: Double = 1) {
@@ -145,7 +145,7 @@ final class Simulation {
     }
   }
 
-  /// Applies a copy's request and checks its writes to the actual prefix.
+  /// Applies a replica's request and checks its writes to the actual prefix.
   private func apply(_ call: StoreCall) -> StoreResult {
     let (count, before) = (store.history.count, store.pairs)
     let result = store.apply(call, now: now)
@@ -204,7 +204,7 @@ final class Simulation {
     }
   }
 
-  /// Pauses a copy together with its programs, which fail when it resumes.
+  /// Pauses a replica together with its programs, which fail when it resumes.
   func pause(_ replica: Replica) {
     (replica.isPaused, replica.wasPaused) = (true, true)
     for key in replica.runs.keys { replica.runs[key]?.isCancelled = true }

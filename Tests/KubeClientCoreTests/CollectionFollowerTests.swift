@@ -14,7 +14,7 @@ import Testing
     (["type": .string(type), "object": object] as JSONValue).text() + "\n"
   }
 
-  /// Hands in one answer as the shell does, in parts of `size` bytes.
+  /// Delivers one HTTP response to the follower, in chunks of `size` bytes.
   private mutating func respond(_ status: Int, _ body: String, size: Int = 7) -> [CollectionChange]
   {
     var changes: [CollectionChange] = []

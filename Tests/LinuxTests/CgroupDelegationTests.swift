@@ -2,7 +2,8 @@ import Base
 import Linux
 import Testing
 
-/// A tree of plain files in place of cgroup v2: what is written to it stays as it was written.
+/// Uses a tree of regular files instead of cgroup v2, so written content can be read back
+/// unchanged.
 @Suite struct `Controllers of cgroup v2` {
   private struct Tree {
     let root: String
@@ -23,7 +24,8 @@ import Testing
     }
   }
 
-  /// cgroups(7): a group's children have only what its own cgroup.subtree_control names.
+  /// cgroups(7): child cgroups have only the controllers listed in the parent's
+  /// cgroup.subtree_control.
   @Test func `are enabled from the top down where the root lacks them`() throws {
     let tree = try Tree(top: "memory pids\n", below: "")
     #expect(tree.hierarchy.delegate(["cpu"], below: tree.root + "/keelson").isEmpty)

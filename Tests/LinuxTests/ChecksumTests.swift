@@ -6,13 +6,14 @@ import Testing
   @Test func `is that of the tables at every length and alignment`() {
     var random = PRNG(seed: 1)
     let noise = Bytes((0..<5000).map { _ in UInt8(random.below(256)) })
-    // Without the instruction the tables are used, which RFC 3720's vectors hold.
+    // Without the instruction, the lookup tables are used, which the test vectors of RFC 3720
+    // verify.
     let step = Machine.hardwareChecksumStep
     #if arch(x86_64)
       #expect(step != nil)
     #endif
     for start in 0..<9 {
-      // From 1,536 bytes on it sums three lanes at once.
+      // Inputs of 1,536 bytes or more are processed in three parallel lanes.
       for end in Array(start...100) + Array(1530...1550) + [3072, 3081, noise.count] {
         let part = noise[start..<end]
         let state = part.withUnsafeBytes { step?(~7, $0.baseAddress, $0.count) }

@@ -14,7 +14,7 @@ import Testing
     do {
       try Files.removeTree(directory)
     } catch {
-      // A left-over folder under /tmp harms no test.
+      // A leftover directory under /tmp does not affect other tests.
       return
     }
   }

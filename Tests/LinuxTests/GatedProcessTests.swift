@@ -2,7 +2,7 @@ import Base
 import Linux
 import Testing
 
-/// A folder of its own, removed with the test.
+/// A temporary directory that is removed when the test ends.
 private final class ScratchDirectory {
   let path: String
 
@@ -67,7 +67,7 @@ private final class ScratchDirectory {
     try Files.remove(scratch.path + "/a")
     let changes = try watch.readChanges()
     #expect(changes.allSatisfy { $0.directory == token })
-    // `replace` writes a draft and renames it.
+    // `replace` writes a temporary file and renames it.
     #expect(changes.map(\.name) == ["a.new", "a", "a"])
     try watch.remove(token)
     try Files.replace(scratch.path + "/b", with: "1")

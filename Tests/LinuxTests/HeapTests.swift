@@ -11,7 +11,7 @@ import Testing
     return try #require(Int(digits))
   }
 
-  /// Frees 32 blocks of 1 MiB between small ones, and returns the KiB that the kernel gets back.
+  /// Frees 32 blocks of 1 MiB between small ones, and returns the KiB released to the kernel.
   private static func releasedKiB() throws -> Int {
     let block = 1 << 20
     // malloc uses free space in the heap first, and the test runner leaves a varying amount of it.

@@ -6,7 +6,7 @@ import Testing
 @Suite struct `A conversation with the kernel` {
   @Test func `a refusal has the kernel's words`() throws {
     var kernel = try NetlinkSocket(.route)
-    // RTM_GETLINK, with an IFLA_MTU of one byte where the kernel's policy demands four.
+    // RTM_GETLINK with a one-byte IFLA_MTU, for which the kernel's policy requires four bytes.
     let request = NetlinkMessage(
       type: 18, header: Bytes([UInt8](repeating: 0, count: 16)),
       [NetlinkAttribute(4, number: UInt8(1))])

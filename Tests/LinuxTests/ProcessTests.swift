@@ -3,7 +3,7 @@ import Linux
 import Testing
 
 @Suite struct `Processes` {
-  /// Runs a shell script and gives its output, errors among it, and its end.
+  /// Runs a shell script and returns its combined standard output and error, and its exit status.
   private func run(
     _ script: String, _ change: (inout ProcessSpecification) -> Void = { _ in }
   ) throws -> (output: String, exit: ProcessExit) {
@@ -12,7 +12,7 @@ import Testing
     specification.descriptors = [nil, pipe.writer.rawValue, pipe.writer.rawValue]
     change(&specification)
     let process = try Process.spawn(specification)
-    // Our copy of the writing end closes here, so that the reader sees the end.
+    // This closes the parent's copy of the write end, so that the reader gets end of file.
     let output = try pipe.takeReader().readToEnd()
     return (output.text, try process.wait())
   }
@@ -45,7 +45,7 @@ import Testing
 
   @Test func `the child has its descriptors and no other`() throws {
     let extra = try Pipe()
-    // The listing itself opens 3 or, where that is taken, the next.
+    // ls itself opens descriptor 3, or the next one if 3 is in use.
     let plain = try run("ls /proc/self/fd")
     #expect(plain.output == "0\n1\n2\n3\n")
     let more = try run("ls /proc/self/fd; echo hello >&3") {
@@ -78,12 +78,12 @@ import Testing
   }
 
   @Test func `blocked and ignored signals of the parent are not the child's`() throws {
-    // SIGPIPE ignored would make `yes | head` run on.
+    // If SIGPIPE were ignored, `yes | head` would keep running.
     let ran = try run("grep -E 'Sig(Blk|Ign)' /proc/self/status")
     let masks = ran.output.split(separator: "\n").map { line in
       line.split(separator: "\t").last.flatMap { UInt64($0, radix: 16) }
     }
-    // 32 and 33 belong to the C library, which lets nobody change them (nptl(7)).
+    // Signals 32 and 33 are reserved by the C library and cannot be changed (nptl(7)).
     #expect(masks.map { $0.map { $0 & ~0x1_8000_0000 } } == [0, 0])
   }
 
@@ -155,7 +155,7 @@ import Testing
     #expect(ProcessStatus.parse(line) == nil)
   }
 
-  // Lines as cgroups(7) and proc_pid_mountinfo(5) lay them out.
+  // The line formats of cgroups(7) and proc_pid_mountinfo(5).
   @Test func `cgroup v1 has a folder per controller`() {
     let hierarchy = CgroupHierarchy(
       mountInfo: """

@@ -2,8 +2,8 @@ import Base
 import Netlink
 import Testing
 
-/// The bytes are those that strace saw between ipvsadm 1.31 and Linux 6.1, without netlink's header
-/// and without statistics. Tests/EndToEnd/network/ipvs.py lets ipvsadm read back what is written.
+/// The bytes were captured with strace between ipvsadm 1.31 and Linux 6.1, without the netlink
+/// header and statistics. Tests/EndToEnd/network/ipvs.py verifies the written state with ipvsadm.
 @Suite struct `IPVS messages` {
   private static let key = IPVSService.Key(endpoint(0x0A60_0007, 80), .tcp)
   private static let pod = endpoint(0x0AF4_0002, 8080)
@@ -38,7 +38,7 @@ import Testing
       -> 0AF40104:0050      Masq    1      0          0
     """
 
-  /// ipvsadm also sends fields that the kernel ignores, so each row names those that it needs.
+  /// ipvsadm also sends fields that the kernel ignores, so each row lists the required fields.
   @Test func `commands say what ipvsadm says`() throws {
     let service = "01000054000180" + Self.keyFields
     let bare = service + "05000600000000000c00070000000000ffffffff080008000000000008000900ffffffff"
@@ -74,7 +74,7 @@ import Testing
     #expect(written.map(\.type) == table.map { _ in 0x20 })
     for (row, ours) in zip(table, written) {
       let captured = try message(row.sent)
-      // It pads addresses to the length of IPv6's.
+      // ipvsadm pads addresses to the IPv6 address length.
       let nests = try zip(captured.attributes(after: 4), row.needed).map { nest, needed in
         let fields = try nest.nested().filter { needed.contains($0.type) }.map {
           $0.value.count == 16 ? NetlinkAttribute($0.type, bytes: $0.value.prefix(4)) : $0

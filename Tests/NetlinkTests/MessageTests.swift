@@ -2,8 +2,8 @@ import Base
 import Netlink
 import Testing
 
-/// The bytes are those that strace saw between iproute2 6.1 and Linux 6.18; `v0` had the index 7.
-/// Tests/EndToEnd/containers/test_network.py lets `ip` read back what the other requests make.
+/// The bytes were captured with strace between iproute2 6.1 and Linux 6.18; `v0` had index 7.
+/// Tests/EndToEnd/containers/test_network.py verifies the other requests with `ip`.
 @Suite struct `Netlink messages` {
   private static let sequence: UInt32 = 0x6B2D_BDB7
   private static let pod = IPAddress(.v4, bits: 0x0AF4_0002)

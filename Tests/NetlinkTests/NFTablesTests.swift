@@ -2,8 +2,8 @@ import Base
 import Netlink
 import Testing
 
-/// The kernel lists a table in the messages that would make it, so a transaction serves as a dump
-/// here. `Tests/EndToEnd/network/ruleset.py` holds the bytes against `nft` and the kernel.
+/// The kernel dumps a table as the messages that would create it, so a transaction serves as a dump
+/// here. `Tests/EndToEnd/network/ruleset.py` verifies the bytes against `nft` and the kernel.
 @Suite struct `Reading nftables back` {
   private let map = NFTSet("map", key: [.sourceAddress, .transport], value: [.destinationAddress])
   private let elements = (0..<UInt32(3)).map { IPAddress(.v4, bits: UInt128($0)) }.map {

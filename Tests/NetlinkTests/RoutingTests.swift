@@ -2,7 +2,7 @@ import Base
 import Netlink
 import Testing
 
-/// The bytes are the payloads that went between iproute2 6.1 and Linux 6.18; `vx` had the index 3.
+/// The bytes are payloads captured between iproute2 6.1 and Linux 6.18; `vx` had index 3.
 /// Tests/EndToEnd/network/cluster/test_routes.py checks other requests with `ip` and `bridge`.
 @Suite struct `Routes, rules and neighbours` {
   private static let localAddress = IPAddress(.v4, bits: 0xC000_0201)

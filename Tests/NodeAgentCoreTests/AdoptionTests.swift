@@ -4,9 +4,9 @@ import Testing
 
 @testable import NodeAgentCore
 
-/// An agent that begins finds pods that run: it must not be their end, nor take anything away.
+/// A starting agent adopts the pods that are already running. It must not stop or degrade them.
 @Suite struct `What an agent finds running` {
-  /// What version 0.1.0 skipped, and what of it cannot even be read now.
+  /// Fields that version 0.1.0 ignored, including values that the current version cannot parse.
   private static let ignoredPodFields = [
     #""hostAliases":[{"ip":"10.0.0.1"}],"initContainers":[{"name":"first","command":["true"]}]"#,
     #""initContainers":[{"name":"first","image":"busybox"}]"#,
@@ -28,7 +28,7 @@ import Testing
     #""startupProbe":{"ofLaterVersions":{}}"#, #""lifecycle":{"preStop":{"tcpSocket":{}}}"#,
   ]
 
-  /// Files as version 0.1.0 wrote them, of a pod that asks for what that version skipped.
+  /// Returns the files that version 0.1.0 wrote for a pod with fields that it ignored.
   private func legacyPod(_ spec: String, _ container: String) throws -> StoredPod {
     let value = """
       {"metadata":{"name":"u1","namespace":"default","uid":"u1"},"spec":{"nodeName":"n1",\(spec),
@@ -68,9 +68,9 @@ import Testing
     #expect(call.purpose == .inspect)
   }
 
-  // MARK: - The next life of this version
+  // MARK: - Restart of the same version
 
-  /// The runtime in memory, asked for what real processes are asked for.
+  /// Returns a started harness whose in-memory runtime gets the same requests as a real runtime.
   private func harness() -> NodeHarness {
     var harness = NodeHarness {
       $0.agent.isHollow = false
@@ -93,7 +93,7 @@ import Testing
     try harness.report("u1")?["status"]?["containerStatuses"]?[0]?["ready"]?.bool
   }
 
-  /// Two successes, ten seconds apart, were what it took.
+  /// The pod needs two successful probes, ten seconds apart, to become ready.
   @Test(arguments: ["", #""startupProbe":{"exec":{"command":["x"]},"periodSeconds":100},"#])
   func `a restart of the agent takes no readiness away`(extraFields: String) throws {
     var harness = harness()
@@ -134,7 +134,7 @@ import Testing
     }
   }
 
-  /// The kubelet leaves what runs alone and tries the next container again.
+  /// The kubelet leaves running containers alone and retries the next container.
   @Test func `an init container goes on while the next one's Secret is away`() throws {
     var harness = harness()
     harness.store.put("/registry/secrets/default/db", #"{"data":{"password":"aHVudGVy"}}"#)

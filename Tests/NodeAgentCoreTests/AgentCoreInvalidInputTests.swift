@@ -5,8 +5,8 @@ import Testing
 
 @testable import NodeAgentCore
 
-/// What comes from the store, from a node's own files and from the runtime is not to be trusted to
-/// make sense: the core must take anything and go on.
+/// Input from the store, the node's own files and the runtime may be invalid. The core must handle
+/// any input and keep running.
 @Suite struct `The agent's core and nonsense` {
   private static let values: [Bytes] = [
     "", "{}", "null", "[1]", "\u{0}", #"{"metadata":{"name":"a"},"spec":{"containers":[]}}"#,
@@ -109,7 +109,7 @@ import Testing
       for effect in effects {
         switch effect {
         case .store(.call(let id, _)):
-          // An answer is told apart by its number alone.
+          // Responses are matched by request ID only, so IDs must be unique.
           #expect(seen.insert(id).inserted)
           calls.append(id)
         case .store(.watch(let id, _)): watches.append(id)

@@ -42,7 +42,7 @@ import Testing
     #expect(report["isolation"]?["runtime"]?.string == "hollow")
   }
 
-  /// Nothing is executed, so that nothing would ever come to its end.
+  /// A hollow node executes nothing, so an init container would never exit on its own.
   @Test func `init containers do their work at once, sidecars stay, and the pod runs`() throws {
     var harness = NodeHarness()
     harness.start()
@@ -71,8 +71,8 @@ import Testing
     #expect(try harness.report("u1") == nil)
   }
 
-  /// Kubernetes: a container that ignores SIGTERM is killed after the grace period; a shorter one
-  /// that comes later shortens the wait.
+  /// As in Kubernetes, a container that ignores SIGTERM is killed after the grace period, and a
+  /// later, shorter grace period shortens the wait.
   @Test func `deletionGracePeriodSeconds is honoured, and shortened by a forced deletion`() {
     var harness = NodeHarness(seed: 3) { $0.runtime.stopMillisecondsMax = 1_000_000_000 }
     harness.start()
@@ -107,7 +107,8 @@ import Testing
         == harness.store.keys["/nodes/n1/desired/pods/u1"]?.modRevision)
   }
 
-  /// The kubelet tells ContainerStatusUnknown, exit code 137, of what it never started.
+  /// The kubelet reports ContainerStatusUnknown with exit code 137 for a container that it never
+  /// started.
   @Test func `a pod deleted before it began reports its end`() throws {
     var harness = NodeHarness()
     harness.start()
@@ -155,8 +156,8 @@ import Testing
 }
 
 @Suite struct `The agent's session with the store` {
-  /// The simulator's find (control plane, seed 927): the key was deleted in between, so that
-  /// comparing the key alone let the late report through, and it stood for ever.
+  /// Found by the control plane simulation (seed 927): the key was deleted in the meantime, so
+  /// comparing only that key accepted the late report, which was then never removed.
   @Test func `a report that comes late, behind its pod's end, is refused`() throws {
     var harness = NodeHarness()
     harness.start()
@@ -303,8 +304,8 @@ import Testing
   }
 }
 
-/// Whatever happens to the agent, its supervisors, its node and the store: the end is right, and no
-/// container ever runs twice.
+/// Under any failure of the agent, its supervisors, its node or the store, the final state is
+/// correct and no container ever runs twice.
 @Suite struct `A hollow node under misfortunes` {
   @Test(arguments: 0..<60)
   func `it comes to what is desired`(seed: UInt64) throws {
@@ -350,7 +351,7 @@ import Testing
     harness.failPendingCalls()
     harness.advance(.seconds(60))
     #expect(Set(harness.node.podUIDs) == desiredUIDs)
-    // Those that end by themselves are between two lives now and then.
+    // Containers that exit on their own may be waiting for a restart.
     for uid in desiredUIDs { #expect(harness.reportCount(uid) > 0) }
     let reported = harness.store.keys.keys.filter { $0.hasPrefix("/nodes/n1/actual/pods/") }
     #expect(Set(reported) == Set(desiredUIDs.map { Bytes("/nodes/n1/actual/pods/\($0)") }))
@@ -361,7 +362,7 @@ import Testing
   }
 }
 
-/// What a node decides with all its pods in view.
+/// Node-level decisions that depend on all of the node's pods.
 @Suite struct `A node and its pods` {
   private func put(
     _ harness: inout NodeHarness, _ uid: String, _ container: String, extraFields: String = ""
@@ -388,7 +389,7 @@ import Testing
     #expect(
       status["message"]?.string == "Pod was rejected: Predicate NodePorts failed: "
         + "node(s) didn't have free ports for the requested pod ports")
-    // The port is free now, but what has failed has failed.
+    // The port is free now, but a failed pod stays failed.
     harness.deletePod("u1")
     harness.advance(.seconds(60))
     harness.killAgent()
@@ -431,7 +432,6 @@ import Testing
     #expect(try harness.report("u1")?["status"]?["reason"]?.string == "NodeAffinity")
   }
 
-  /// Its containers end at once; whatever is told of them, it is never that they are ready.
   @Test(arguments: 0..<20)
   func `a pod whose containers end at once is never told to be ready`(seed: UInt64) throws {
     var harness = NodeHarness(seed: seed) {
@@ -483,7 +483,7 @@ import Testing
     #expect(waiting?["message"]?.string?.hasSuffix(" spec.containers[0].tty") == true)
   }
 
-  /// The kubelet's words for what is not there (kubelet_pods.go makeEnvironmentVariables).
+  /// The messages for missing objects are the kubelet's (kubelet_pods.go makeEnvironmentVariables).
   @Test func `variables come from ConfigMaps and Secrets, once these are there`() throws {
     var harness = NodeHarness { $0.agent.isHollow = false }
     harness.start()
@@ -511,7 +511,7 @@ import Testing
           EnvironmentVariable("S_colour", "blue"), EnvironmentVariable("PASSWORD", "hunter"),
           EnvironmentVariable("URL", "db://blue:hunter"),
         ])
-    // It keeps them, whatever becomes of the objects and of the agent.
+    // The pod keeps its variables when the objects are deleted or the agent restarts.
     harness.store.delete("/registry/secrets/default/db")
     harness.killAgent()
     harness.start()

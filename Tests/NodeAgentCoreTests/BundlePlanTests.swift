@@ -5,7 +5,7 @@ import Testing
 
 @testable import NodeAgentCore
 
-/// The cases that one host cannot show; test_confinement.py has those that it can.
+/// Cases that cannot be tested on a single host. test_confinement.py covers the others.
 @Suite struct `The plan of a bundle` {
   private let host = ContainerHost(architecture: "amd64", memoryBytes: 1 << 30)
   private let passwd =

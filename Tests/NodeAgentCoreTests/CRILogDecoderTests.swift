@@ -2,7 +2,8 @@ import Base
 import NodeAgentCore
 import Testing
 
-/// Against the CRI log format (Kubernetes' container runtime interface) and kubectl logs' options.
+/// Checks the CRI log format (Kubernetes' container runtime interface) and the options of kubectl
+/// logs.
 @Suite struct `Lines of a container's log` {
   private static let file = Bytes(
     """
@@ -156,7 +157,7 @@ import Testing
     #expect(!logInfo.isRunning("a", attempt: 1))
   }
 
-  /// While it waits to begin again, its last state is that end.
+  /// While a container waits to restart, that exit is its last state.
   @Test func `the previous one of a container that restarts is its last`() throws {
     let record = ObservedPodState(containers: [
       ObservedContainerState(name: "a", state: .exited(Self.exit(1)))
@@ -166,7 +167,7 @@ import Testing
     #expect(try logInfo.attempt("a", previous: true, of: "p") == 1)
   }
 
-  /// Texts of the kubelet's validateContainerLogStatus.
+  /// The messages of the kubelet's validateContainerLogStatus.
   @Test func `where there is none it is said in the kubelet's words`() {
     let logInfo = logInfo([Self.running])
     #expect(

@@ -4,7 +4,7 @@ import Testing
 
 @testable import NodeAgentCore
 
-/// Answers at chosen times, and what the container counts as then.
+/// Feeds check results to a container at chosen times, and verifies its state.
 @Suite struct `A container's health` {
   private let process = ProcessIdentity(pid: 7, startTicks: 99, boot: "b")
 
@@ -21,7 +21,7 @@ import Testing
     return ContainerHealth(running, traits: traits, previous: previous, runTime: ran, now: time(0))
   }
 
-  /// Lets time pass; every look is answered by what `activity` tells of the time, in milliseconds.
+  /// Advances time. `activity` gives the result of each inspection, from the time in milliseconds.
   private func inspect(
     _ health: inout ContainerHealth, until end: Int64, _ activity: (Int64) -> ProcessActivity
   ) {
@@ -32,8 +32,8 @@ import Testing
     }
   }
 
-  /// `false` runs for a few milliseconds once it has the processor: on a busy host, long after the
-  /// record names it.
+  /// `false` runs for a few milliseconds once it is scheduled, which on a busy host can be long
+  /// after it is recorded.
   @Test(arguments: [1, 30, 400])
   func `a program that ends at once is never ready`(startDelay: Int64) {
     var health = health()
@@ -47,7 +47,7 @@ import Testing
     #expect(!wasReady && !health.isSettling)
   }
 
-  /// It has the processor for itself too rarely to come to its end.
+  /// The program may be about to exit, but gets too little CPU time to do so.
   @Test func `a program that only computes is not ready within a second`() {
     var health = health()
     inspect(&health, until: 900) { _ in .busy }
@@ -73,7 +73,7 @@ import Testing
     #expect(health.isReady)
   }
 
-  /// An agent that comes back must not take its pods' readiness away.
+  /// An agent restart must not make its pods unready.
   @Test func `what ran before the agent came is ready at the first look`() {
     var health = health(ran: .seconds(600))
     inspect(&health, until: 0) { _ in .waiting }
@@ -91,7 +91,7 @@ import Testing
     return probe
   }
 
-  /// Runs for so many seconds; the times at which the question was asked, in seconds.
+  /// Runs for the given seconds, and returns the seconds at which the check was started.
   private func run(
     _ health: inout ContainerHealth, seconds: Range<Int64>, _ check: ContainerCall.Purpose,
     _ isHealthy: (Int64) -> Bool
@@ -111,7 +111,7 @@ import Testing
     return probeTimes
   }
 
-  /// core/v1 Probe: `successThreshold` and `failureThreshold` count answers in a row.
+  /// core/v1 Probe: `successThreshold` and `failureThreshold` count consecutive results.
   @Test func `readiness goes after three failures and comes back after two successes`() {
     var traits = ContainerTraits()
     traits.readiness = probe(5, success: 2)
@@ -134,7 +134,7 @@ import Testing
     run(&health, seconds: seconds, .readiness, isHealthy)
   }
 
-  /// What the agent's earlier life has counted is forgotten.
+  /// The previous agent's success count is lost.
   @Test func `one success is enough for what ran before the agent came`() {
     var traits = ContainerTraits()
     traits.readiness = probe(10, success: 2)
@@ -164,7 +164,7 @@ import Testing
     #expect(!health.isReady && !health.isFailing)
   }
 
-  /// Nobody else may claim that its container was ready: it is seen for the first time.
+  /// A container that has just started counts as new, so an earlier status does not apply to it.
   @Test func `what has just begun takes nothing over`() {
     var traits = ContainerTraits()
     traits.readiness = probe(5)

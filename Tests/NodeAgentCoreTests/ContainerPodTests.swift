@@ -5,7 +5,7 @@ import Testing
 
 @testable import NodeAgentCore
 
-/// Pods of containers on a node whose host is hollow. The texts are the kubelet's.
+/// Container pods on a hollow host. The messages are the kubelet's.
 @Suite struct `A pod of containers` {
   private func harness() -> NodeHarness {
     var harness = NodeHarness {

@@ -113,7 +113,7 @@ import Testing
 }
 
 extension StateFileReader {
-  /// Reads a value back from the text of a file.
+  /// Serializes a value as a state file, and reads it back.
   init(holding value: JSONValue) throws {
     var object = try #require(value.object)
     object["format"] = "test"

@@ -3,7 +3,7 @@ import JSON
 import NodeAgentCore
 import Testing
 
-/// A recorder with a clock, and an API server that answers as it is told.
+/// An event recorder with a simulated clock and scripted API server responses.
 private struct RecorderFixture {
   private var recorder = EventRecorder(node: "n1")
   private(set) var effects: [EventRecorder.Effect] = []
@@ -17,7 +17,7 @@ private struct RecorderFixture {
     step(.record(record))
   }
 
-  /// Runs until the recorder wants nothing more. Calls beyond `statuses` succeed.
+  /// Runs until the recorder has no more effects. Calls beyond `statuses` succeed.
   mutating func calls(respondingWith statuses: [Int?] = []) -> [APICall] {
     var calls: [APICall] = []
     while let effect = effects.popLast() {

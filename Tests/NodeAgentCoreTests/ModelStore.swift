@@ -1,8 +1,8 @@
 import Base
 import EtcdAPI
 
-/// A store for one node's tests: keys under leases, Txns with the compares that agents use,
-/// watches. Simple on purpose, and strict: what it does not know it refuses.
+/// A minimal in-memory store for the tests of one node: keys with leases, transactions with the
+/// comparisons that agents use, and watches. It rejects anything else.
 struct ModelStore {
   private(set) var keys: [Bytes: KeyValue] = [:]
   private(set) var revision: Int64 = 1
@@ -11,7 +11,7 @@ struct ModelStore {
   private var watches: [StoreWatchID: WatchCreateRequest] = [:]
   private var history: [(revision: Int64, event: Event)] = []
   private(set) var oldest: Int64 = 1
-  /// Events that watches have not been told of, by the number of the next one.
+  /// The next revision to deliver to each watch.
   private var nextRevisions: [StoreWatchID: Int] = [:]
   /// How often each key was written.
   private(set) var writes: [Bytes: Int] = [:]
@@ -27,7 +27,7 @@ struct ModelStore {
     remove(key)
   }
 
-  /// The lease ends, and with it its keys.
+  /// Expires a lease and deletes its keys.
   mutating func expire(_ lease: Int64) {
     guard leases.removeValue(forKey: lease) != nil else { return }
     let expired = keys.values.filter { $0.lease == lease }.map(\.key).sorted()
@@ -36,7 +36,7 @@ struct ModelStore {
     for key in expired { remove(key) }
   }
 
-  /// Everything before the present revision is forgotten.
+  /// Discards the history before the current revision.
   mutating func compact() {
     oldest = revision
     history.removeAll { $0.revision < revision }
@@ -74,7 +74,7 @@ struct ModelStore {
     nextRevisions = [:]
   }
 
-  /// What the watches are still to be told, one delivery each.
+  /// Returns the pending events, with one delivery for each watch.
   mutating func deliveries() -> [StoreEvent] {
     var deliveries: [StoreEvent] = []
     for (id, request) in watches.sorted(by: { $0.key < $1.key }) {

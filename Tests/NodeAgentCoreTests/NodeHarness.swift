@@ -4,7 +4,7 @@ import JSON
 
 @testable import NodeAgentCore
 
-/// A hollow node against a model store, event by event: no clock, no waiting.
+/// Runs a hollow node against a model store, event by event, in simulated time.
 struct NodeHarness {
   var store = ModelStore()
   var node: HollowNode
@@ -12,12 +12,12 @@ struct NodeHarness {
   private(set) var logMessages: [String] = []
   private(set) var podEvents: [PodEventRecord] = []
   private var wake: Instant?
-  /// Calls get no answer while the store is out of reach.
+  /// Calls get no response while the store is unreachable.
   var isPartitioned = false
-  /// Answers on their way.
+  /// The responses in transit.
   private var inbox: [StoreEvent] = []
   private var pendingCalls: [StoreCallID] = []
-  /// Calls on their way while the connection was cut, which may still arrive.
+  /// The calls that were in transit during the partition, and may still arrive.
   private var delayedCalls: [StoreCall] = []
 
   init(seed: UInt64 = 1, _ adjust: (inout HollowNode.Configuration) -> Void = { _ in }) {
@@ -42,7 +42,7 @@ struct NodeHarness {
     perform { node, moment, effects in node.step([.stop], at: moment, into: &effects) }
   }
 
-  /// What was under way is never answered: the process is gone.
+  /// Kills the agent. Calls in progress never get a response.
   mutating func killAgent() {
     node.killAgent()
     dropConnections()
@@ -65,7 +65,7 @@ struct NodeHarness {
     pendingCalls = []
   }
 
-  /// Delivers what the store has to say, until nothing is left.
+  /// Delivers the store's events until none are left.
   mutating func runUntilIdle() {
     while true {
       let events = inbox + (isPartitioned ? [] : store.deliveries())
@@ -75,7 +75,7 @@ struct NodeHarness {
     }
   }
 
-  /// Lets time pass; everything that is due meanwhile happens.
+  /// Advances time, and runs everything that becomes due.
   mutating func advance(_ duration: Duration) {
     let end = now + duration
     while let due = wake, due <= end {
@@ -88,7 +88,7 @@ struct NodeHarness {
     runUntilIdle()
   }
 
-  /// The answers that never came are told as unknown.
+  /// Completes the calls that got no response with an unknown outcome.
   mutating func failPendingCalls() {
     let lost = pendingCalls
     pendingCalls = []
@@ -96,7 +96,7 @@ struct NodeHarness {
     runUntilIdle()
   }
 
-  /// What was sent into the cut connection reaches the store after all; nobody hears the answers.
+  /// Delivers the calls that were sent during the partition to the store, and drops the responses.
   mutating func deliverDelayedCalls() {
     for call in delayedCalls { _ = store.handle(call) }
     delayedCalls = []
@@ -142,7 +142,7 @@ struct NodeHarness {
 
   // MARK: - Pods
 
-  /// A desired pod of one container, as the dispatcher writes it.
+  /// Writes a desired pod with one container, as the dispatcher does.
   mutating func putPod(
     _ uid: String, policy: String = "Always", grace: Int64 = 30,
     metadata: [(String, JSONValue)] = [], drain: Int64 = 0, isDrained: Bool = false,
@@ -186,12 +186,13 @@ struct NodeHarness {
     return conditions?.array?.first { $0["type"] == type }
   }
 
-  /// The milliseconds that the pod's container was given to end; nil until it was told to.
+  /// Returns the grace period of the pod's container in milliseconds, or nil if no stop was
+  /// requested.
   func stopGraceMilliseconds(_ uid: String) -> Int64? {
     node.desiredState(uid)?["main"]?.stop?.graceMilliseconds
   }
 
-  /// How often the pod was reported.
+  /// Returns how often the pod's status was written.
   func reportCount(_ uid: String) -> Int {
     store.writes[Bytes("/nodes/n1/actual/pods/\(uid)")] ?? 0
   }

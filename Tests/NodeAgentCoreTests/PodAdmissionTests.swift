@@ -59,7 +59,7 @@ import Testing
     #expect(try admission(["{}", "{}"]).failure(of: .none, nodeLabels: nil) == nil)
   }
 
-  /// What others place on the node, and what it does not speak of, is not the node's to refuse.
+  /// The node does not check labels that it does not know or resources that it does not report.
   @Test func `not for what nobody told the node`() throws {
     let admission = try admission()
     #expect(

@@ -113,7 +113,7 @@ import Testing
     }
   }
 
-  /// A desired value comes from the store: whatever it holds, it must not stop the agent.
+  /// A desired pod comes from the store, and no content may crash the agent.
   @Test func `mutated pods are read or refused`() {
     var random = PRNG(seed: 7)
     let bytes = Array(object.utf8)
@@ -145,7 +145,7 @@ import Testing
   }
 }
 
-/// The files' formats are a promise to later versions: these texts must stay readable.
+/// Later versions must be able to read these file formats.
 @Suite struct `A pod's files` {
   private let desiredState = DesiredPodState(
     generation: 4,
@@ -231,7 +231,7 @@ import Testing
     #expect(rejected > 4000)
   }
 
-  /// Numbers that are counted on from must leave room to count.
+  /// Counters must leave room to be incremented.
   @Test func `numbers out of all bounds are refused`() throws {
     let extreme = DesiredPodState(
       generation: .max,

@@ -4,7 +4,7 @@ import Testing
 
 @testable import NodeAgentCore
 
-/// The node's half of a drain: it waits for as long as it is told to, by its own clock.
+/// The node's part of connection draining: it waits for the requested time, by its own clock.
 @Suite struct `A deleted pod that proxies may still reach` {
   private let deleted: [(String, JSONValue)] = [("deletionTimestamp", "2026-01-01T00:00:00Z")]
 
@@ -21,7 +21,7 @@ import Testing
   func `keeps its whole grace period after a bounded wait`(grace: Int64, wait: Int64) {
     var harness = draining(grace: grace)
     harness.advance(.milliseconds(wait * 1000 - 10))
-    // Another write of the same pod must not start the wait anew.
+    // Another write of the same pod must not restart the drain.
     harness.putPod("u1", grace: grace, metadata: deleted, drain: 5)
     #expect(harness.stopGraceMilliseconds("u1") == nil)
     harness.isPartitioned = true

@@ -4,7 +4,8 @@ import Testing
 @testable import NodeAgentCore
 
 @Suite struct `Texts of pods` {
-  /// core/v1 Container.command: "$(VAR_NAME)" expanded, unresolved kept, "$$" one "$".
+  /// core/v1 Container.command: "$(VAR_NAME)" is expanded, an unresolved reference is kept, and
+  /// "$$" becomes "$".
   @Test(arguments: [
     ("$(NAME)", "value"), ("a-$(NAME)-b", "a-value-b"), ("$(OTHER)", "$(OTHER)"),
     ("$$(NAME)", "$(NAME)"), ("$$$(NAME)", "$value"), ("$NAME", "$NAME"), ("$(NAME", "$(NAME"),
@@ -15,7 +16,7 @@ import Testing
     #expect(try VariableExpansion(variables).expand(text, field: "command") == expanded)
   }
 
-  /// Expected by `date -u -d @SECONDS +%FT%TZ`.
+  /// The expected values are from `date -u -d @SECONDS +%FT%TZ`.
   @Test(arguments: [
     (0, "1970-01-01T00:00:00Z"), (951_782_400, "2000-02-29T00:00:00Z"),
     (1_795_368_600, "2026-11-22T17:30:00Z"), (4_102_444_799, "2099-12-31T23:59:59Z"),

@@ -3,10 +3,10 @@ import Testing
 
 @testable import NodeAgentCore
 
-/// Init containers, sidecars, deadlines and hooks: one plan after the other, each carried out at
-/// once by a supervisor that does as it is told.
+/// Init containers, sidecars, deadlines and hooks. A fake supervisor executes each plan
+/// immediately.
 @Suite struct `A pod's life` {
-  /// The order in which containers began and were told to end.
+  /// Drives the planner, and records the order in which containers are started and stopped.
   private struct Simulation {
     let planner = PodPlanner()
     var view: PodPlanner.View
@@ -88,7 +88,7 @@ import Testing
       runUntilIdle()
     }
 
-    /// What has been told since the last time.
+    /// Returns the actions since the last call.
     mutating func drainActions() -> [String] {
       defer { actions = [] }
       return actions
@@ -144,7 +144,7 @@ import Testing
     #expect(never.status.phase == .failed && never.view.desiredState?.isReleased == true)
   }
 
-  /// Kubernetes' "Sidecar Containers": started in order, ended last and in the reverse order.
+  /// Kubernetes' "Sidecar Containers": they start in order, and stop last, in reverse order.
   @Test func `sidecars go on beside the others and end after them, the last one first`() {
     var simulation = Simulation(pod(.never, initial: ["s1", "a", "s2"], sidecars: ["s1", "s2"]))
     #expect(simulation.drainActions() == ["start s1"])

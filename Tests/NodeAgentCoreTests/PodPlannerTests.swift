@@ -2,7 +2,7 @@ import Base
 import NodeAgentCore
 import Testing
 
-/// Views and expected plans, as values.
+/// Compares the plans for given views with the expected effects.
 @Suite struct `Planning one pod` {
   private let planner = PodPlanner()
   private let now = Instant(nanoseconds: 1_000_000_000_000)
@@ -218,7 +218,7 @@ import Testing
     view.observedState = ObservedPodState(generation: 2)
     let released = desiredState(stop: stop(30_000, 2), generation: 3, isReleased: true)
     #expect(planner.plan(view, now: now) == [.saveDesiredState(released)])
-    // The record still names the generation of the stop: that is enough.
+    // It is enough that the observed state has the generation of the stop.
     view.desiredState = released
     view.isSupervised = false
     #expect(planner.plan(view, now: now) == [.removePod])

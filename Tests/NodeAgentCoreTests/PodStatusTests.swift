@@ -152,7 +152,7 @@ import Testing
     #expect(report.json == (try JSONValue(parsing: Bytes(expected))))
   }
 
-  /// Otherwise a pod that is deleted while it restarts would never be seen to have ended.
+  /// Otherwise a pod that is deleted while it restarts would never be reported as terminated.
   @Test func `a restart that was ordered and called off leaves the attempt before it`() throws {
     let pod = pod(.always)
     var desiredState = desiredState(pod, attempt: 2)

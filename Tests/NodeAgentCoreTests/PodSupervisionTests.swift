@@ -3,7 +3,7 @@ import ImageStoreCore
 import NodeAgentCore
 import Testing
 
-/// The supervisor's decisions, as values.
+/// Tests the supervisor's state machine without any I/O.
 @Suite struct `Supervising one pod` {
   private let shell = ContainerSpec(name: "main", arguments: ["/bin/sleep", "60"])
   private let wall = WallTime(milliseconds: 1000)

@@ -13,12 +13,12 @@ import Testing
   ]
   private let token = "'projected':{'sources':[{'serviceAccountToken':{'path':'t'}}]}"
 
-  /// Single quotes stand for double ones.
+  /// Parses JSON in which single quotes replace double quotes.
   private func json(_ text: String) throws -> JSONValue {
     try JSONValue(parsing: Bytes(String(text.map { $0 == "'" ? "\"" : $0 })))
   }
 
-  /// A desired value whose container mounts the volume `v`, and not the volume `unused`.
+  /// Returns a desired pod whose container mounts the volume `v`, but not the volume `unused`.
   private func text(_ volume: String, spec: String = "") -> String {
     #"""
     {'metadata':{'name':'p','labels':{'z':'1','a':'2'},'annotations':{'k':'x\n\'\u0001é'}},

@@ -39,9 +39,9 @@ import Testing
   @Test func `soft thresholds wait, and conditions outlast their cause`() {
     let rows: [(second: Int64, available: Int64, graces: [Int], isPressed: Bool)] = [
       (0, 200, [], false), (1, 199, [], true), (5, 220, [], true),
-      // The soft period begins anew.
+      // The soft threshold's grace period starts again.
       (6, 199, [], true), (15, 199, [], true), (16, 199, [20], true),
-      // Both thresholds hold until 20 more are free.
+      // Both thresholds stay crossed until 20 more are available.
       (17, 99, [1, 20], true), (18, 119, [1, 20], true), (19, 120, [20], true),
       (78, 220, [], true), (79, 200, [], false),
     ]

@@ -73,13 +73,13 @@ import Testing
     queue.set("2", at: key, by: now)
     let second = try next(&queue)
     #expect(second == .init(key: key, value: "2", modRevision: 4))
-    // The lost one had arrived after all.
+    // The lost write had been applied after all.
     queue.writeConflicted(second, current: stored(key, "1", 9), now: now)
     #expect(queue.next(now: now) == .init(key: key, value: "2", modRevision: 9))
   }
 
-  /// The simulator's find: the pod was forgotten before the write was tried again, and what the
-  /// lost write had made stayed for ever.
+  /// Otherwise, if the pod is removed before the write is retried, the key that the lost write
+  /// created would stay forever.
   @Test func `what may have been written is found out before it is taken to be gone`() throws {
     var queue = ReportQueue()
     queue.resync([], now: now)

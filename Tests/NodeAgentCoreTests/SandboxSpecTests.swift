@@ -14,7 +14,7 @@ extension SandboxSpec {
   }
 }
 
-/// The expectations follow Kubernetes' pages on DNS for pods, on host aliases and on sysctls.
+/// The expectations follow the Kubernetes documentation on pod DNS, host aliases and sysctls.
 @Suite struct `A pod's sandbox` {
   @Test func `the host's name comes from the pod's name, hostname and subdomain`() throws {
     let long = String(repeating: "a", count: 62)

@@ -4,7 +4,7 @@ import Testing
 
 @testable import NodeAgentCore
 
-/// The order and the words are those of Kubernetes' "Node Shutdowns".
+/// The order and the messages follow Kubernetes' "Node Shutdowns".
 @Suite struct `A node that shuts down` {
   private let shutdown = NodeShutdown(id: "1", boot: "b", graceSeconds: 20, criticalGraceSeconds: 7)
 
@@ -27,7 +27,7 @@ import Testing
     harness.killAgent()
     harness.start()
     harness.putPod("late")
-    // Its controller may delete a pod that is not ready; proxies may still choose it.
+    // A controller may delete a pod that is not ready while proxies still select it.
     harness.putPod("web", metadata: [("deletionTimestamp", "2026-01-01T00:00:00Z")])
     #expect(harness.stopGraceMilliseconds("web") == nil)
     harness.putPod("web", isDrained: true)

@@ -7,7 +7,7 @@ import Testing
 @Suite struct `Files and frames between agent and supervisor` {
   private let process = ProcessIdentity(pid: 7, startTicks: 70, boot: "b")
 
-  /// Orders in which no field of a container has its default.
+  /// A desired state in which no container field has its default value.
   private var desiredState: DesiredPodState {
     var image = LocalImage(id: "sha256:1")
     (image.digestName, image.layers, image.sizeBytes) = ("web@sha256:2", ["/a", "/b"], 3)
@@ -54,7 +54,7 @@ import Testing
     #expect(try ExitRecord(decoding: exitRecord.encoded) == exitRecord)
   }
 
-  /// It would run the `arguments` of a container on the host.
+  /// Otherwise it would run a container's `arguments` on the host.
   @Test func `a supervisor of the first release cannot read the orders of a container`() {
     #expect(!desiredState.encoded.text.contains("\"arguments\""))
   }

@@ -5,7 +5,7 @@ import Testing
 
 @testable import NodeAgentCore
 
-/// A field that changes what runs is honoured, or refused by its name.
+/// A field that affects what runs is either supported or rejected by name.
 @Suite struct `What a pod asks of processes` {
   private func decode(
     spec: String = "", container: String = "", isAdopted: Bool = false
@@ -59,13 +59,13 @@ import Testing
       return message == "this node runs pods directly on the host, without a container, "
         + "and does not support " + fields
     }
-    // It ran under an agent that skipped what it did not know, and must not end for it.
+    // The pod was started by an agent that ignored unknown fields, and must keep running.
     #expect(throws: Never.self) {
       try decode(spec: spec, container: container, isAdopted: true)
     }
   }
 
-  /// What the API server adds to every pod.
+  /// The fields that the API server adds to every pod.
   @Test func `what every pod has is no reason`() throws {
     let spec =
       Self.token + """

@@ -13,8 +13,8 @@ import Testing
     return RunningContainer(pod: "p", name: name, run: run, runtime: .containers)
   }
 
-  /// Each sample has its second and its containers' seconds of processor time. The node always uses
-  /// two cores.
+  /// Each sample has a time and each container's CPU time, in seconds. The node always uses two
+  /// cores.
   private func usage(_ samples: (Int64, [RunningContainer: Int])...) -> NodeUsage? {
     var meter = UsageMeter()
     for (second, containers) in samples {

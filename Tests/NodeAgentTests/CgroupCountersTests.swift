@@ -5,7 +5,7 @@ import Testing
 
 @testable import NodeAgent
 
-/// A host has one version of control groups, so both are tried on plain files, with the names and
+/// A host has only one cgroup version, so both are tested with plain files, using the names and
 /// units of the kernel's admin-guide/cgroup-v1 and cgroup-v2.
 @Suite struct `The counters of a control group` {
   private func counters(

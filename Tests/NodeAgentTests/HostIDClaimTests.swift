@@ -26,7 +26,7 @@ import Testing
     try reboot()
     #expect(try ensureAll() == ranges)
 
-    // The pod that came too late has another's range on record, and must not free it.
+    // The pod that lost the race has recorded another pod's range, and must not free it.
     for _ in 0..<2 {
       #expect(throws: HostFailure.self) { try claim(9).ensure() }
       try claim(9).release()

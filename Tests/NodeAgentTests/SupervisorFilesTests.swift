@@ -26,7 +26,7 @@ import Testing
       }
       #expect(try directory.readSpec()?.isKeyDeleted == true)
       #expect(try directory.readDesiredState() == nil)
-      // A record is always synced: to take it for absent would start its attempts again.
+      // The observed state is always synced. Treating it as missing would start its attempts again.
       #expect(throws: PodDirectoryError.self) { try directory.readObservedState() }
     }
   }

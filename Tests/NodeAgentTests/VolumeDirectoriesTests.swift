@@ -5,7 +5,7 @@ import Testing
 
 @testable import NodeAgent
 
-/// These need no privilege: the volumes belong to whoever runs the tests, and nothing is mounted.
+/// These tests need no privileges: the volumes belong to the current user, and nothing is mounted.
 @Suite final class `Volumes on the host` {
   private let path = "/tmp/keelson-volumes-\(Machine.processID)-\(Machine.randomWord())"
   private let directory: ProjectedDirectory

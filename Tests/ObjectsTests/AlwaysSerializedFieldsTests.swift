@@ -2,8 +2,8 @@ import JSON
 import Objects
 import Testing
 
-/// What Go's types write of an object in which nothing was set: `kubectl create --dry-run=client -o
-/// json` shows the same.
+/// The expected values are what Go's types serialize for an empty object, as `kubectl create
+/// --dry-run=client -o json` shows.
 @Suite struct `Fields that are always written` {
   private func completed(_ object: JSONValue, _ kind: Kind) -> JSONValue {
     var object = object.object ?? JSONObject()

@@ -4,7 +4,8 @@ import Testing
 
 @testable import Objects
 
-/// What Go's encoding/json writes of Kubernetes' types, by their tags.
+/// The expected values are what Go's encoding/json writes for Kubernetes' types, according to their
+/// tags.
 @Suite struct `Empty fields` {
   private func dropped(_ text: String, _ kind: Kind) throws -> JSONValue {
     let object = try #require(try JSONValue(parsing: Bytes(text)).object)

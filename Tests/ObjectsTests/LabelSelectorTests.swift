@@ -4,7 +4,8 @@ import Objects
 import Testing
 
 @Suite struct `Label selectors` {
-  /// meta/v1 LabelSelectorAsSelector: absent selects nothing, empty everything.
+  /// As in meta/v1 LabelSelectorAsSelector: a missing selector selects nothing, and an empty one
+  /// everything.
   @Test func `absent and empty`() throws {
     #expect(try !LabelSelector(json: nil).matches(["a": "b"]))
     #expect(try LabelSelector(json: .null).isNothing)
@@ -27,7 +28,7 @@ import Testing
   func `a text`(text: String, labels: [String: String], matches: Bool) throws {
     let selector = try LabelSelector(parsing: text)
     #expect(selector.matches(labels) == matches)
-    // What it prints says the same.
+    // The printed form parses to the same selector.
     #expect(try LabelSelector(parsing: selector.description) == selector)
   }
 

@@ -3,8 +3,8 @@ import Objects
 import Testing
 
 @Suite struct `What a pod names` {
-  /// Every way to name an object that Kubernetes' VisitPodSecretNames and VisitPodConfigmapNames
-  /// know.
+  /// Covers every kind of reference that Kubernetes' VisitPodSecretNames and VisitPodConfigmapNames
+  /// handle.
   @Test func `is found in its containers, its volumes and beside them`() throws {
     let pod: JSONValue = [
       "metadata": ["name": "p"],

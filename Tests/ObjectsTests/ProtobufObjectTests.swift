@@ -6,7 +6,7 @@ import Testing
 
 @testable import Objects
 
-/// Against bodies of stock kubectl, see `Fixtures/kubectl-protobuf/README.md`.
+/// Uses request bodies recorded from stock kubectl; see `Fixtures/kubectl-protobuf/README.md`.
 @Suite struct `Objects in protobuf` {
   private static let directory = Foundation.URL(filePath: #filePath).deletingLastPathComponent()
     .deletingLastPathComponent().deletingLastPathComponent()
@@ -29,7 +29,7 @@ import Testing
     #expect(Self.normalized(.object(sent)) == Self.normalized(.object(printed)))
   }
 
-  /// kubectl fills the namespace in before it sends, and a nil list is told as null.
+  /// Removes the namespace, which kubectl sets only in the body that it sends.
   private static func normalized(_ value: JSONValue) -> JSONValue {
     guard case .object(var object) = value else { return value }
     object.edit("metadata") { $0["namespace"] = nil }
@@ -148,7 +148,7 @@ import Testing
     }
   }
 
-  /// Two bytes stand for a container with two dozen fields.
+  /// Two bytes expand to a container with two dozen fields.
   @Test func `a body that would grow without end is refused`() throws {
     var spec = ByteBuffer()
     for _ in 0..<1_000_000 { spec.write(bytes: Bytes(), field: 2) }

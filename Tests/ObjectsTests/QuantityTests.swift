@@ -5,7 +5,8 @@ import Testing
 @testable import Objects
 
 @Suite struct `Quantities` {
-  /// What Kubernetes 1.33 stored for each; the last ones are resource.Quantity's documented rules.
+  /// The values that Kubernetes 1.33 stored; the last ones follow resource.Quantity's documented
+  /// rules.
   @Test(arguments: [
     ("1000m", "1"), ("1024Mi", "1Gi"), ("0.5", "500m"), ("1.5Gi", "1536Mi"), ("100000000", "100M"),
     ("1e3", "1e3"), ("0", "0"), ("-0", "0"), ("0Gi", "0"), ("1Ki", "1Ki"), ("1.5Ki", "1536"),
@@ -63,7 +64,7 @@ import Testing
     #expect(Quantity(json: nil) == nil)
   }
 
-  /// Random texts against integer arithmetic on the same digits.
+  /// Compares random input with integer arithmetic on the same digits.
   @Test func `decimal values against whole numbers`() throws {
     var random = PRNG(seed: 7)
     let suffixes = ["n": -9, "u": -6, "m": -3, "": 0, "k": 3, "M": 6, "G": 9]
@@ -77,7 +78,7 @@ import Testing
       }
       let name = suffixes.keys.sorted()[random.below(suffixes.count)]
       let power = try #require(suffixes[name]) - fractionDigits
-      // In units of 10^-15, where every one of these is whole.
+      // In units of 10^-15, in which all of these values are integers.
       var scaled = mantissa
       for _ in 0..<(15 + power) { scaled *= 10 }
       let nanos = (scaled + 999_999) / 1_000_000

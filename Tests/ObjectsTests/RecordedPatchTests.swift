@@ -4,7 +4,8 @@ import JSON
 import Objects
 import Testing
 
-/// What kubectl 1.32.4 made of random patches, as Fixtures/patches/record.py recorded it.
+/// Compares with the results of kubectl 1.32.4 for random patches, recorded by
+/// Fixtures/patches/record.py.
 @Suite struct `Patches beside kubectl` {
   private let type = Schema.kubernetes.type(of: .deployment)
 
@@ -25,9 +26,9 @@ import Testing
     }
   }
 
-  /// The patches may differ: ours removes nothing that is gone already, and names no order that
-  /// changes nothing. What they make of the object is the same, but for the order of finalizers:
-  /// ours is the manifest's, kubectl's only where an element comes or goes.
+  /// The patches may differ: Keelson's omits deletions of missing fields and order directives that
+  /// change nothing. The resulting object is the same, except for the order of finalizers: Keelson
+  /// always uses the manifest's order, and kubectl only if an element is added or removed.
   @Test func `apply's patch does what kubectl apply's does`() throws {
     let cases = try recorded("apply.json")
     #expect(cases.count >= 100)
@@ -61,7 +62,7 @@ import Testing
     return result
   }
 
-  /// kubectl leaves nulls and directives within what is new; kube-apiserver's decoding drops them.
+  /// kubectl leaves nulls and directives in new values; kube-apiserver's decoder drops them.
   private func withoutDirectives(_ value: JSONValue) -> JSONValue {
     switch value {
     case .object(let object):

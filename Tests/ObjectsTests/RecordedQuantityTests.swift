@@ -4,11 +4,12 @@ import JSON
 import Objects
 import Testing
 
-/// How kubectl 1.32.4 printed random quantities, as Fixtures/quantities/record.py recorded it.
+/// Compares with how kubectl 1.32.4 printed random quantities, recorded by
+/// Fixtures/quantities/record.py.
 @Suite struct `Quantities beside kubectl` {
-  /// kubectl prints some texts as they were written, without bringing them into canonical form. It
-  /// takes a text without a number, such as "+" or "-E8", as zero, which is refused here; and it
-  /// loses the suffix of 10^21 and more ("1000E" becomes "1"), which stays here.
+  /// kubectl prints some input unchanged, instead of in canonical form. It treats input without a
+  /// number, such as "+" or "-E8", as zero, which Keelson rejects. It also drops the suffix for
+  /// 10^21 and more ("1000E" becomes "1"), which Keelson keeps.
   @Test func `canonical forms and refusals`() throws {
     let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
       .deletingLastPathComponent()

@@ -20,7 +20,7 @@ import Testing
     }
   }
 
-  /// What a kube-apiserver 1.33.13 answered to each.
+  /// The messages are the responses of kube-apiserver 1.33.13.
   @Test(arguments: [
     (
       "core.v1.ConfigMap", #"{"data":{"a":1}}"#, "data[a]",
@@ -204,8 +204,7 @@ import Testing
 
   // MARK: - Random values
 
-  /// A value made by the schema fits its type; with a field more, that field is told of, and
-  /// pruned.
+  /// A generated value matches its type. An additional field is reported, and is pruned.
   @Test func `made values fit, of every type`() throws {
     var generator = SchemaValueGenerator(schema: schema, random: PRNG(seed: 21))
     for type in schema.types where type.form == .fields {
@@ -233,7 +232,7 @@ import Testing
         #expect(problems.count <= 32)
         let pruned = SchemaCheck.pruned(object, type: type)
         let remaining = SchemaCheck.problems(in: pruned, type: type, requiresFields: false)
-        // Behind a wrong type nothing is pruned, and nothing is looked at either.
+        // Fields below a value of the wrong type are neither pruned nor checked.
         #expect(remaining.allSatisfy { !$0.kubernetesText.hasPrefix("unknown") }, "\(remaining)")
       }
     }

@@ -2,7 +2,7 @@ import Objects
 import Testing
 
 @Suite struct `Descriptions of types and fields` {
-  /// The kinds that are alive end to end, and what they hold.
+  /// The types of the commonly used kinds, and all types nested in them.
   private static let types: [TypeSchema] = {
     let schema = Schema.kubernetes
     let kinds: [Kind] = [
@@ -39,7 +39,7 @@ import Testing
       descriptions.field("metadata", of: "core.v1.Pod")
         == "Standard metadata, such as the name and labels.")
     #expect(descriptions.field("nothing", of: "core.v1.Pod") == nil)
-    // A condition's status is no object's.
+    // The default description of `status` does not apply to a condition.
     #expect(descriptions.field("status", of: "apps.v1.StatefulSetCondition") == nil)
     #expect(descriptions.type("core.v1.Nothing") == nil)
   }

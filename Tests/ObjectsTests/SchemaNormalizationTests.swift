@@ -3,8 +3,8 @@ import JSON
 import Objects
 import Testing
 
-/// encoding/base64 skips line breaks; meta/v1 Time is kept in UTC and whole seconds, MicroTime with
-/// six digits.
+/// encoding/base64 skips line breaks. meta/v1 Time is stored in UTC and whole seconds, and
+/// MicroTime with six digits.
 @Suite struct `What a typed decoder makes of a text` {
   private func decoded(_ kind: String, _ text: String) throws -> String {
     let type = try #require(Schema.kubernetes.type(apiVersion: "v1", kind: kind))

@@ -119,7 +119,7 @@ import Testing
 }
 
 extension FieldType {
-  /// The type at the bottom of lists and maps.
+  /// The name of the innermost type of nested lists and maps.
   fileprivate var typeName: String? {
     switch self {
     case .object(let name): name

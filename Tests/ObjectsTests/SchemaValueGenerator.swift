@@ -2,12 +2,13 @@ import Base
 import JSON
 import Objects
 
-/// Makes random values of the schema's types, and spoils them.
+/// Generates random values of the schema's types, and mutates them.
 struct SchemaValueGenerator {
   let schema: Schema
   var random: PRNG
 
-  /// Required fields, and some of the others while `depth` lasts.
+  /// Returns an object with its required fields, and with some optional ones while `depth` is
+  /// positive.
   mutating func object(_ type: TypeSchema, depth: Int) -> JSONObject {
     var object = JSONObject()
     for field in type.fields {
@@ -81,7 +82,7 @@ struct SchemaValueGenerator {
     ["", "a", "web", "Always", "10.0.0.1", "ümläut", "x\u{0}y", "\u{212A}ind"][random.below(8)]
   }
 
-  /// Some values replaced, some members renamed or gone.
+  /// Returns the object with some values replaced, and some members renamed or removed.
   mutating func mutated(_ object: JSONObject) -> JSONObject {
     var result = JSONObject()
     for member in object.members {

@@ -4,8 +4,9 @@ import Objects
 import Testing
 
 @Suite struct `Strategic merge patches` {
-  /// Directives, lists with and without a key, kinds of strategy; expected by Kubernetes'
-  /// documentation ("Update API Objects in Place Using kubectl patch") and apimachinery's rules.
+  /// Covers directives, lists with and without a merge key, and each strategy. The expected results
+  /// follow Kubernetes' documentation ("Update API Objects in Place Using kubectl patch") and
+  /// apimachinery's rules.
   @Test(arguments: [
     Merge(
       "containers merge by name, new ones first", "core.v1.PodSpec",
@@ -72,7 +73,7 @@ import Testing
     #expect(result == (try object(merge.result)))
   }
 
-  /// Texts that kube-apiserver 1.33 answered, and apimachinery's others.
+  /// The messages are from kube-apiserver 1.33 responses and from apimachinery.
   @Test(arguments: [
     (
       #"{"containers":[{"$patch":"zz","name":"c"}]}"#,
@@ -181,7 +182,7 @@ import Testing
       ThreeWayMerge.patch(original: nil, modified: manifest, current: current, type: pod).isEmpty)
   }
 
-  /// One port for TCP and UDP: the merge key alone does not tell them apart.
+  /// The same port for TCP and UDP, which the merge key alone does not distinguish.
   @Test func `elements that share a key`() throws {
     let container = Schema.kubernetes.type("core.v1.Container")
     let manifest = try object(

@@ -2,7 +2,7 @@ import Base
 import Objects
 import PodHistory
 
-/// This is 2027-01-15T08:00:00Z, or 30,000,000 minutes since 1970.
+/// Returns a time `seconds` after 2027-01-15T08:00:00Z, which is 30,000,000 minutes since 1970.
 func time(_ seconds: Int64 = 0) -> WallTime {
   WallTime(milliseconds: (1_800_000_000 + seconds) * 1000)
 }

@@ -2,9 +2,9 @@ import Base
 import PromQL
 import Testing
 
-/// The meaning of queries is held against Prometheus in `PrometheusTests`. These are the rest.
+/// `PrometheusTests` compares query semantics with Prometheus. This suite covers everything else.
 @Suite struct `A query` {
-  /// A counter rises by one each second, for a day.
+  /// A counter that increases by one each second for a day.
   private let day = [
     TimeSeries(
       labels: ["__name__": "a.b", "c.d": "e"],

@@ -2,7 +2,7 @@ import Base
 import Protobuf
 import Testing
 
-/// A message with one field of each form, nested in itself.
+/// A recursive message with one field of each kind.
 private struct Sample: ProtobufMessage {
   var number: UInt64 = 0
   var text = ""
@@ -52,7 +52,7 @@ private struct Sample: ProtobufMessage {
   }
 }
 
-/// Documents: protobuf.dev "Encoding".
+/// Reference: protobuf.dev "Encoding".
 @Suite struct `Reading protobuf` {
   @Test func `the documentation's examples are read and written as they stand there`() throws {
     // "A Simple Message": 150 in field 1; "testing" in field 2; that message in field 3;
@@ -85,7 +85,7 @@ private struct Sample: ProtobufMessage {
     var bytes: [UInt8] = [0x78, 0x96, 0x01]  // field 15, varint
     bytes += [0x79] + Array(repeating: 1, count: 8)  // eight bytes
     bytes += [0x7A, 2, 9, 9]  // length-prefixed
-    bytes += [0x7B, 0x08, 1, 0x0B, 0x0C, 0x7C]  // a group with a group in it
+    bytes += [0x7B, 0x08, 1, 0x0B, 0x0C, 0x7C]  // a group with a nested group
     bytes += [0x7D, 1, 2, 3, 4]  // four bytes
     bytes += [0x08, 5]
     #expect(try Sample(decoding: Bytes(bytes)).number == 5)

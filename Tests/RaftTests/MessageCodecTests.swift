@@ -39,7 +39,7 @@ import Testing
         == Message(from: 0xAB, to: 0xCD, term: 5, body: body))
   }
 
-  /// The layout as the codec's comment states it, written out by hand.
+  /// The expected bytes are written by hand from the layout in the codec's comment.
   @Test func `a heartbeat's bytes are as documented`() {
     #expect(
       Self.encode(.heartbeat(commit: 3, read: 300)).array == [
@@ -67,7 +67,8 @@ import Testing
     }
   }
 
-  /// Whatever comes, decoding answers or throws, and what it answers does not trap a node.
+  /// For any input, decoding returns a message or throws, and a decoded message does not trap a
+  /// node.
   @Test(arguments: UInt64(1)...50)
   func `mutated messages trap neither the decoder nor a node`(seed: UInt64) throws {
     var random = PRNG(seed: seed)
@@ -82,7 +83,7 @@ import Testing
       let message: Message
       do { message = try MessageCodec.decode(Bytes(bytes)) } catch { continue }
       decodedCount += 1
-      // Terms that leap would leave the node deaf for the rest.
+      // After a large jump in the term, the node would ignore all remaining messages.
       let term = Term(min(message.term.value, cluster[1].node.term.value + 1))
       let to: NodeID = 1
       let from: NodeID = message.from.value % 2 == 0 ? 2 : 3

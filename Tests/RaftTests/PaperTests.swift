@@ -2,7 +2,7 @@ import Base
 import Raft
 import Testing
 
-/// The claims of the Raft paper (extended version), by section, one node at a time.
+/// Tests the claims of the Raft paper (extended version) by section, one node at a time.
 @Suite struct `The paper on terms and elections` {
   @Test(arguments: [Role.follower, .candidate, .leader])
   func `5.1 a later term makes any role a follower`(role: Role) {
@@ -137,7 +137,7 @@ import Testing
     #expect(seen == Set(10..<20))
   }
 
-  /// Terms of the voter's log, of the candidate's log, and whether the vote is granted.
+  /// The terms in the voter's log, the candidate's last entry, and whether the vote is granted.
   @Test(arguments: [
     (own: [UInt64(1)], last: EntryID(term: 1, index: 1), isGranted: true),
     ([1], EntryID(term: 1, index: 2), true), ([1, 1], EntryID(term: 1, index: 1), false),
@@ -202,7 +202,8 @@ import Testing
     cluster.load(1, term: 8, logTerms: [1, 1, 1, 4, 4, 5, 5, 6, 6, 6])
     cluster.load(2, term: 7, logTerms: follower)
     cluster.load(3, term: 7)
-    // The third votes; the paper's leader wins by nodes that are not shown.
+    // The third node provides the vote. In the paper, the leader wins with nodes that are not
+    // shown.
     cluster.elect(1)
     #expect(cluster[1].node.role == .leader)
     let expected = cluster[1].node.entries(from: 1, through: 11)
@@ -261,7 +262,7 @@ import Testing
       return entries.contains { $0.term > 2 }
     }
     #expect(cluster[1].node.role == .leader && cluster[1].node.term == 3)
-    // The old entry reaches a majority alone, without the new term's.
+    // The old entry reaches a majority without the entry of the new term.
     let old = Message(from: 2, to: 1, term: 3, body: .appendAccepted(match: 2))
     cluster.step(1, .received(old))
     #expect(cluster[1].node.commitIndex == 0)

@@ -2,26 +2,26 @@ import Base
 import Raft
 import Testing
 
-/// A seeded run of several nodes over a hostile network, watched for what Raft promises (Raft
-/// Figure 3). Messages are lost, doubled and reordered beyond what connections do; nodes crash at
-/// any step and restart from what was durable.
+/// A seeded run of several nodes over a faulty network that checks Raft's safety properties (Raft
+/// Figure 3). Messages are lost, duplicated and reordered more than on real connections. Nodes
+/// crash at any step and restart from their durable state.
 struct RaftFaultRun {
-  /// A fault in the code that carries the effects out, which the properties must notice.
+  /// A bug in the code that applies the effects. The property checks must detect it.
   enum InjectedBug: CaseIterable {
     case none
-    /// Votes and accepted appends leave before they are durable.
+    /// Votes and append acknowledgements are sent before they are durable.
     case sendsBeforeStored
-    /// A restart forgets the term, and whom the node voted for in it.
+    /// A restart loses the term and the vote.
     case hardStateForgotten
     /// A restart loses the newest durable entry.
     case lastEntryLost
-    /// A refused vote counts as granted.
+    /// A rejected vote counts as granted.
     case votesForged
-    /// A refused append counts as accepted.
+    /// A rejected append counts as accepted.
     case appendsForged
-    /// A heartbeat that was lost counts as answered.
+    /// A lost heartbeat counts as acknowledged.
     case readsForged
-    /// A store counts as done when it begins.
+    /// A disk write counts as complete when it starts.
     case storesForged
   }
 
@@ -29,15 +29,15 @@ struct RaftFaultRun {
   var random: PRNG
   let injectedBug: InjectedBug
   let faultRate: Ratio
-  /// How long a partition lasts.
+  /// The duration of a partition, in steps.
   let partitionSteps: Int
   var violations: [String] = []
 
-  /// What any node knows to be committed.
+  /// The entries that any node knows to be committed.
   var committed: [LogIndex: Entry] = [:]
   var highestCommitted = LogIndex.zero
   var leaders: [Term: NodeID] = [:]
-  /// The greatest index known committed when each read began.
+  /// The highest index known to be committed when each read started.
   var reads: [NodeID: [ReadContext: LogIndex]] = [:]
   var nextRead: UInt64 = 0
   var readsCompleted = 0
@@ -100,7 +100,8 @@ struct RaftFaultRun {
     }
   }
 
-  /// Any node, but mostly one that believes to lead: there may be several.
+  /// Usually returns a node that considers itself the leader (there may be several), otherwise
+  /// `id`.
   private mutating func preferLeader(_ id: UInt64) -> UInt64 {
     let leaders = cluster.ids.filter { cluster[$0.value].node.role == .leader }
     guard !leaders.isEmpty, random.chance(Ratio(3, in: 4)) else { return id }
@@ -109,7 +110,7 @@ struct RaftFaultRun {
 
   private mutating func deliver(partition: Set<NodeID>) {
     guard !cluster.network.isEmpty else { return }
-    // Mostly the oldest, so that something gets done.
+    // Usually deliver the oldest message, so that the cluster makes progress.
     let position = random.chance(Ratio(3, in: 4)) ? 0 : random.below(cluster.network.count)
     let message = forge(cluster.network[position])
     cluster.network[position] = message
@@ -140,7 +141,8 @@ struct RaftFaultRun {
     act(message.from.value) { $0.step(message.from.value, .received(response)) }
   }
 
-  /// Some runs are rougher than others: an always failing cluster gets little done.
+  /// The fault rate differs between runs, because a cluster that always fails makes little
+  /// progress.
   private mutating func shouldInjectFault() -> Bool { random.chance(faultRate) }
 
   private mutating func act(_ id: UInt64, _ action: (inout TestCluster) -> Void) {
@@ -151,7 +153,7 @@ struct RaftFaultRun {
       cluster[id].held.forEach { cluster.network.append($0.message) }
       cluster[id].held = []
       cluster.step(id, .persisted(last.sequence))
-      // The disk itself gets it later, unless a crash comes first.
+      // The write reaches the disk later, unless the node crashes first.
     }
     if injectedBug == .sendsBeforeStored {
       cluster[id].held.forEach { cluster.network.append($0.message) }
@@ -185,7 +187,7 @@ struct RaftFaultRun {
     }
   }
 
-  /// Leader Completeness: a new leader holds everything that is known committed.
+  /// Leader Completeness: a new leader has every entry that is known to be committed.
   private mutating func checkCompleteness(of id: NodeID) {
     guard let node = cluster.members[id]?.node else { return }
     guard node.lastIndex >= highestCommitted else {
@@ -253,7 +255,8 @@ struct RaftFaultRun {
     act(id) { $0.step(id, .compacted(through: index)) }
   }
 
-  /// The transfer of the state itself is not Raft's: here it succeeds at once or is refused.
+  /// Raft does not transfer the snapshot data itself. Here the transfer succeeds immediately or is
+  /// rejected.
   private mutating func install(_ metadata: SnapshotMetadata, from leader: NodeID, at id: NodeID) {
     guard random.chance(Ratio(4, in: 5)) else {
       act(id.value) { $0.step(id.value, .snapshotRejected) }
@@ -286,7 +289,7 @@ struct RaftFaultRun {
     if isCreated { membershipChanges += 1 }
   }
 
-  /// Without faults the cluster elects a leader that commits again.
+  /// Checks that the cluster elects a leader and commits again once the faults stop.
   private mutating func heal() {
     guard injectedBug == .none else { return }
     let goal = highestCommitted
@@ -318,7 +321,7 @@ struct RaftFaultRun {
     violations.append("liveness: nothing is committed after the faults ended: \(states)")
   }
 
-  /// Log Matching: where two logs hold the same entry, they are equal before it.
+  /// Log Matching: if two logs contain the same entry, all earlier entries are equal.
   private mutating func compareLogs() {
     for one in cluster.ids {
       for other in cluster.ids where one < other {

@@ -1,20 +1,20 @@
 public import Base
 public import Raft
 
-/// Nodes in memory, each with a disk whose stores complete when the test says so, and the messages
-/// between them, which move when the test says so.
+/// An in-memory cluster in which the test controls when disk writes complete and when messages are
+/// delivered.
 struct TestCluster {
   struct Member {
     var node: RaftNode
-    /// What a restart finds.
+    /// The durable state that a restart recovers.
     var disk: RecoveredState
-    /// Stores asked for and not yet durable, in order.
+    /// The disk writes that are requested but not yet durable, in order.
     var stores: [PersistRequest] = []
-    /// Messages that wait for a store.
+    /// Messages that wait for a disk write to complete.
     var held: [(behind: PersistSequence, message: Message)] = []
     var isUp = true
     var starts: UInt64 = 0
-    /// The entries told committed, by index; what the state machine would have applied.
+    /// The entries reported as committed, by index, which a state machine would have applied.
     var applied: [LogIndex: Entry] = [:]
     var readResults: [ReadContext: LogIndex?] = [:]
     var effects: [RaftEffect] = []
@@ -22,10 +22,10 @@ struct TestCluster {
 
   var members: [NodeID: Member] = [:]
   let ids: [NodeID]
-  /// In order of sending.
+  /// The messages in flight, in the order in which they were sent.
   var network: [Message] = []
   var settings: (NodeID) -> RaftConfiguration
-  /// Called with each effect as it is carried out.
+  /// Called for each effect when it is applied.
   var observe: (NodeID, RaftEffect) -> Void = { _, _ in }
 
   init(
@@ -62,7 +62,7 @@ struct TestCluster {
     set { members[NodeID(id)] = newValue }
   }
 
-  // MARK: - Moving things
+  // MARK: - Driving the cluster
 
   @discardableResult
   mutating func step(_ id: UInt64, _ event: RaftEvent) -> [RaftEffect] {
@@ -125,7 +125,7 @@ struct TestCluster {
     }
   }
 
-  /// Makes the oldest store of a node durable.
+  /// Makes a node's oldest pending disk write durable.
   mutating func completeStore(_ id: UInt64) {
     guard !self[id].stores.isEmpty else { return }
     let request = self[id].stores.removeFirst()
@@ -136,13 +136,13 @@ struct TestCluster {
     step(id, .persisted(request.sequence))
   }
 
-  /// Delivers the message at a position of the network.
+  /// Delivers the in-flight message at `position`.
   mutating func deliver(at position: Int) {
     let message = network.remove(at: position)
     step(message.to.value, .received(message))
   }
 
-  /// Stops a node; what was not durable is gone, and so are its connections' messages.
+  /// Stops a node. Its state that is not durable and its unsent messages are lost.
   mutating func crash(_ id: UInt64) {
     self[id].isUp = false
     self[id].stores = []
@@ -160,8 +160,8 @@ struct TestCluster {
     self[id].isUp = true
   }
 
-  /// Completes stores and delivers messages, first come first served, until nothing moves.
-  /// `isDropped` says which messages are lost.
+  /// Completes disk writes and delivers messages in order until the cluster is idle. `isDropped`
+  /// selects the messages that are lost.
   mutating func runUntilIdle(isDropped: (Message) -> Bool = { _ in false }) {
     for _ in 0..<100_000 {
       if let id = ids.first(where: { !self[$0.value].stores.isEmpty && self[$0.value].isUp }) {
@@ -175,7 +175,7 @@ struct TestCluster {
     preconditionFailure("the cluster never settles")
   }
 
-  /// Gives a node a past: its term, its vote and the terms of its entries from index 1 on.
+  /// Sets a node's durable state: its term, its vote and the terms of its entries from index 1.
   mutating func load(
     _ id: UInt64, term: UInt64, vote: UInt64? = nil, logTerms: [UInt64] = []
   ) {
@@ -188,7 +188,8 @@ struct TestCluster {
     restart(id)
   }
 
-  /// A message from outside, and what left the node because of it, once everything is stored.
+  /// Delivers a message to a node, completes its disk writes, and returns the messages that it
+  /// sent.
   mutating func receive(
     _ id: UInt64, from: UInt64, term: UInt64, _ body: Message.Body
   ) -> [Message] {
@@ -211,7 +212,7 @@ struct TestCluster {
 }
 
 extension RecoveredState {
-  /// What the disk holds after a store.
+  /// Applies a disk write to the durable state.
   mutating func write(_ request: PersistRequest) {
     if let hardState = request.hardState { self.hardState = hardState }
     guard let first = request.entries.first else { return }
@@ -220,7 +221,7 @@ extension RecoveredState {
     } else if let position = entries.firstIndex(where: { $0.index == first.index }) {
       entries.removeSubrange(position...)
     } else if let last = entries.last, last.index.next < first.index {
-      // Behind a snapshot that was installed: what came before it is covered by it.
+      // The entries follow an installed snapshot, which covers all earlier entries.
       entries = []
     }
     entries += request.entries.filter { $0.index > snapshot.last.index }

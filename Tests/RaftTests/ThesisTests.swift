@@ -2,7 +2,7 @@ import Base
 import Raft
 import Testing
 
-/// What Ongaro's thesis and etcd's raft add to the paper.
+/// Tests the features that Ongaro's thesis and etcd's raft add to the paper.
 @Suite struct `Beyond the paper` {
   @Test func `9.6 a node that was cut off disturbs nobody when it comes back`() {
     var cluster = TestCluster(voters: [1, 2, 3])
@@ -197,8 +197,8 @@ import Testing
     #expect(cluster[1].readResults[ReadContext(1)] == .some(2))
   }
 
-  /// etcd raft calls it the append ABA race: an old store's end must not count for equal entries
-  /// that came back later and are not stored yet.
+  /// etcd raft calls this the append ABA race: the completion of an old disk write must not count
+  /// for identical entries that were appended again later and are not yet durable.
   @Test func `an old store's acknowledgement does not count for entries that were rewritten`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     func append(_ term: UInt64, _ entryTerm: UInt64, _ from: UInt64) -> RaftEvent {
@@ -263,14 +263,16 @@ import Testing
     #expect(cluster[2].node.commitIndex == 2 && cluster[3].node.commitIndex == 2)
   }
 
-  /// Seed 1844 of the hostile run: the leader that a change removed died before it was committed.
+  /// Found by seed 1844 of `RaftFaultRun`: a change removed the leader, which crashed before the
+  /// change was committed.
   @Test func `4.2.2 a node that only an uncommitted configuration removes still campaigns`() throws
   {
     var cluster = TestCluster(voters: [1, 2, 3], spare: [4])
     cluster.elect(1)
     let target = ClusterConfiguration(voters: [2, 4], learners: [3])
     try cluster.proposeConfiguration(1, target)
-    // The joint configuration is committed everywhere; the one that leaves it reaches only 3.
+    // The joint configuration is committed on all nodes. The final configuration reaches only node
+    // 3.
     cluster.runUntilIdle { message in
       guard case .append(let previous, let entries, _) = message.body else { return false }
       return message.to != 3 && previous.index.value + UInt64(entries.count) > 2
@@ -288,7 +290,7 @@ import Testing
     #expect(cluster[2].node.commitIndex > 3 && cluster[2].node.leader != nil)
   }
 
-  /// Seed 2014 of the hostile run: a full window of lost appends, then a compaction past them.
+  /// Found by seed 2014 of `RaftFaultRun`: a full window of appends is lost and then compacted.
   @Test func `a peer whose lost appends were compacted gets a snapshot`() throws {
     var cluster = TestCluster(voters: [1, 2, 3], appendBytesMax: 1, inflightBytesMax: 3)
     cluster.elect(1)
@@ -319,7 +321,7 @@ import Testing
   }
 
   @Test func `a compacted log keeps what a known follower lacks, up to a bound`() throws {
-    // An entry costs 65 bytes here: three of six fit.
+    // Each entry takes 65 bytes here, so three of the six fit.
     for (bytesMax, first) in [(0, 7), (200, 4), (1 << 20, 2)] {
       var cluster = TestCluster(voters: [1, 2, 3], logLackedBytesMax: bytesMax)
       cluster.elect(1)
@@ -328,7 +330,7 @@ import Testing
       cluster.runUntilIdle { $0.to == 3 }
       cluster.step(1, .compacted(through: 6))
       #expect(cluster[1].node.firstIndex == LogIndex(UInt64(first)))
-      // One that leads nobody keeps none for others.
+      // A node that is not the leader retains no entries for other nodes.
       cluster.step(2, .compacted(through: cluster[2].node.commitIndex))
       #expect(cluster[2].node.firstIndex == cluster[2].node.commitIndex.next)
     }

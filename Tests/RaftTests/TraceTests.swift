@@ -3,7 +3,8 @@ import Foundation
 import Raft
 import Testing
 
-/// Golden traces: a file is a list of verbs behind `>`, each followed by what the nodes answered.
+/// Runs golden traces. A trace file is a list of commands prefixed with `>`, each followed by the
+/// output of the nodes.
 ///
 /// ```
 /// > nodes 1 2 3            voters; `learner 4` and `spare 5` add others
@@ -17,7 +18,7 @@ import Testing
 /// > settle                 stores and messages until nothing moves; shows where each node stands
 /// ```
 ///
-/// `UPDATE_FIXTURES=1` rewrites the files; the difference is for review.
+/// `UPDATE_FIXTURES=1` rewrites the files. Review the resulting diff.
 struct TraceRunner {
   var cluster = TestCluster(voters: [1])
   var output: [String] = []
@@ -171,7 +172,7 @@ struct TraceRunner {
     case .snapshot(let metadata): "snapshot \(metadata.last)"
     case .snapshotInstalled(let match): "snapshotInstalled \(match)"
     case .timeoutNow: "timeoutNow"
-    // A forwarded read's name is drawn from the seed.
+    // The ID of a forwarded read is generated from the seed.
     case .readIndex: "readIndex"
     case .readIndexResponse(_, let index): "readIndexResponse \(index?.description ?? "none")"
     }

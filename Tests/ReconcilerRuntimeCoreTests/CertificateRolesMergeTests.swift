@@ -27,7 +27,7 @@ import Testing
         role("manager", "/a/", "/mine/", "/new/"), role("backup", "/"), role("node", "/n/"),
         role("proxy", "/p/"),
       ])
-    // Offered once, it is the administrator's: taken out, it stays out.
+    // A default is added only once. If the administrator removes it, it is not added again.
     let later = CertificateRolesMerge(defaults: merge.defaults, previousDefaults: merge.defaults)
     #expect(
       later.roles(replacing: [role("manager", "/a/"), role("node", "/n/"), role("proxy", "/p/")])

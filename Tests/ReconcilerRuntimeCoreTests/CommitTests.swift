@@ -6,7 +6,8 @@ import ReconcilerKit
 import ReconcilerRuntimeCore
 import Testing
 
-/// Plans what a test says, for one key, and counts how often it is asked.
+/// A reconciler with a single key that returns the plan that the test provides and counts its
+/// calls.
 final class ScriptedReconciler: Reconciler, @unchecked Sendable {
   let name = "script"
   let electsLeader: Bool
@@ -81,7 +82,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     for node in ["n1", "n2", "n3"] { stage.setDesiredCount(2, on: node) }
     let process = stage.start { $0.commitsMax = 1 }
     process.delivery = { isCommit($0) ? .held : .immediate }
-    // Ends where the processes rest.
+    // Returns only when the processes are idle.
     stage.settle()
     #expect(process.heldCalls.count == 1)
     process.delivery = { _ in .immediate }
@@ -92,7 +93,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
 
   @Test func `after a refusal the rest is dropped and the key planned again, without spinning`() {
     let stage = ComponentHarness()
-    // The guard never holds: the key that must not exist is there.
+    // The guard always fails, because the key that must be absent exists.
     stage.setDesiredCount(1)
     var isFinished = false
     let reconciler = ScriptedReconciler { _ in
@@ -103,7 +104,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     #expect(stage.pods().isEmpty)
     let tally = process.component.status.reconcilers[0].counters
     #expect(tally.conflicts == UInt64(reconciler.reconcileCount))
-    // 5 ms doubled with jitter: about eleven tries in ten seconds.
+    // The backoff starts at 5 ms and doubles, with jitter: about eleven attempts in ten seconds.
     #expect((8...12).contains(reconciler.reconcileCount))
     isFinished = true
     stage.advance(.seconds(30))
@@ -122,7 +123,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     let process = stage.start([reconciler])
     stage.settle()
     stage.store.delete(.desiredPod(node: "n1", uid: "a"))
-    // The plan is made of the view, and meanwhile the node changes.
+    // The node changes after the plan was computed from the view.
     process.delivery = { isCommit($0) ? .held : .immediate }
     stage.settle()
     #expect(process.heldCalls.count == 1)
@@ -157,7 +158,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     let stage = ComponentHarness()
     stage.store.put(.object(ObjectKey(.namespace, name: "default")), namespace("default"))
     let reconciler = ScriptedReconciler { _ in
-      // No namespace of that name.
+      // The namespace does not exist.
       var meta = JSONObject()
       meta["namespace"] = "nowhere"
       meta["name"] = "p"
@@ -198,10 +199,10 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
       return view.syncedRevision < stage.store.revision
         ? .waiting(for: stage.store.revision) : .nothing
     }
-    // Without an election, which would read and so ask for progress.
+    // Use no election, because it would read from the store and so request watch progress.
     _ = stage.start([ScriptedReconciler(electsLeader: false, reconciler.plan)])
     stage.settle()
-    // Only the namespaces' watch, which saw nothing, is behind now.
+    // Now only the namespace watch, which received no events, is behind.
     stage.setDesiredCount(2)
     stage.settle()
     #expect(reached.last == stage.store.revision)
@@ -229,12 +230,12 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     let events = stage.store.keys(under: "/registry/events/")
     #expect(events.count == 2)
     #expect(Set(events.map(\.lease)).count == 1)
-    // In the revision of its change.
+    // Each Event has the same revision as its change.
     #expect(Set(events.map(\.modRevision)) == Set(stage.pods().map(\.modRevision)))
-    // kube-apiserver adds a minute, for which a lease is shared.
+    // kube-apiserver adds one minute, during which a lease is reused.
     #expect(events.first.flatMap { stage.store.seconds(ofLease: $0.lease) } == 3660)
     #expect(process.component.status.lease != events.first?.lease)
-    // Told as Kubernetes names its controllers.
+    // The Event's source follows the naming of Kubernetes controllers.
     #expect(events.allSatisfy { $0.value.text.contains("\"script-controller\"") })
   }
 
@@ -268,8 +269,8 @@ func node(_ name: String) -> Bytes {
 }
 
 @Suite struct `A reconciler that batches changes` {
-  /// The first write for each node takes `write` milliseconds. Returns whether changes that arrive
-  /// right after them are all acted on within `wait` milliseconds.
+  /// The first write for each node takes `write` milliseconds. Returns whether all changes that
+  /// arrive right after these writes are reconciled within `wait` milliseconds.
   private func acts(
     batches: Bool = true, nodes: Int = 50, afterWriteOf write: Int, within wait: Int
   ) -> Bool {

@@ -6,15 +6,15 @@ import ReconcilerKit
 import ReconcilerRuntimeCore
 import Registry
 
-/// Keeps as many desired pods on each node as the node's report wants: the smallest reconciler
-/// whose mistakes show, because each pod it makes has a new name.
+/// Keeps as many desired pods on each node as the node's report requests. It is the smallest
+/// reconciler whose mistakes are visible, because each pod that it creates has a new name.
 struct PodCountReconciler: Reconciler {
   var name = "filler"
   var electsLeader = true
   var batchesChanges = false
   var collections: [Objects.Collection] { [.nodes] }
   var order = Plan.Order.independent
-  /// Of the nodes that it looks after.
+  /// The name prefix of the nodes that it manages.
   var prefix = ""
 
   func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
@@ -46,47 +46,47 @@ struct PodCountReconciler: Reconciler {
   }
 }
 
-/// A component's process on the model store: what it asks is carried out, its watches are served.
+/// A component's process on the model store, which performs its calls and serves its watches.
 final class Process {
   enum Delivery {
-    /// Carried out and answered.
+    /// The call is applied and gets a response.
     case immediate
-    /// Not sent: it waits in `heldCalls`.
+    /// The call is not sent, and waits in `heldCalls`.
     case held
-    /// Carried out; the answer is lost.
+    /// The call is applied, but its response is lost.
     case responseLost
-    /// Never carried out, and nobody knows.
+    /// The call is never applied, and its outcome is reported as unknown.
     case requestLost
   }
 
   let harness: ComponentHarness
   var component: ControlComponent
   var isAlive = true
-  /// A stopped process (SIGSTOP): nothing is delivered, nothing is done.
+  /// Whether the process is suspended (SIGSTOP), so that it receives and does nothing.
   var isPaused = false
   var hasStopped = false
   var notes: [LogMessage] = []
   var wakeAt: Instant?
-  /// Decides about each call; commits and campaigns are Txns.
+  /// Decides how each call is delivered. Commits and campaigns are transactions.
   var delivery: (StoreCall) -> Delivery = { _ in .immediate }
-  /// What the store refuses, and why.
+  /// Returns the status with which the store rejects a call, if any.
   var rejection: (StoreCall) -> EtcdStatus? = { _ in nil }
-  /// After a call was carried out, before its answer comes.
+  /// Runs after a call is applied, before its response is delivered.
   var afterCall: (StoreCall) -> Void = { _ in }
-  /// All leases that it was ever granted.
+  /// All leases that the process was ever granted.
   private(set) var leases: Set<Int64> = []
-  /// What the next process in this one's place finds.
+  /// The lease that a restarted process would find.
   private(set) var savedLease: Int64?
   var tickets: [PlanTicket] = []
   var delegated: [(ticket: DelegationTicket, step: DelegatedStep)] = []
   var heldCalls: [(StoreCallID, StoreCall)] = []
-  /// Calls that the component has given up and that the store may still get.
+  /// The calls that the component has abandoned, and that the store may still receive.
   private var lost: [StoreCall] = []
-  /// Watches of these prefixes deliver nothing for now.
+  /// Returns whether the watch of a prefix currently delivers nothing.
   var isMuted: (Bytes) -> Bool = { _ in false }
-  /// The member that serves the nodes' watch is so many revisions behind.
+  /// The number of revisions by which the member that serves the nodes' watch lags.
   var lag: Int64 = 0
-  /// Watches deliver one revision a turn.
+  /// Whether watches deliver only one revision per round.
   var deliversSlowly = false
   private(set) var progressRequests = 0
   private var events: [ControlComponent.Event] = [.start]
@@ -105,7 +105,8 @@ final class Process {
     component = ControlComponent(configuration)
   }
 
-  /// One round: watches, then a step with all that came. False where nothing happened.
+  /// Serves the watches, then steps the component with all pending events. Returns false if there
+  /// were none.
   func runOnce() -> Bool {
     guard isAlive, !isPaused, !hasStopped else { return false }
     serveWatches()
@@ -124,7 +125,7 @@ final class Process {
 
   func send(_ event: ControlComponent.Event) { events.append(event) }
 
-  /// What was held goes out now.
+  /// Sends the held calls, or those at the given indexes.
   func release(_ indexes: [Int]? = nil) {
     let released = heldCalls
     heldCalls = []
@@ -137,13 +138,13 @@ final class Process {
     }
   }
 
-  /// Held calls end without anybody knowing how.
+  /// Ends the held calls with an unknown outcome.
   func loseHeldCalls() {
     for (id, _) in heldCalls { events.append(.store(.completed(id, .unknown))) }
     heldCalls = []
   }
 
-  /// As `loseHeldCalls`, but the calls wait in some buffer: the next time they come out of it.
+  /// Like `loseHeldCalls`, but the calls reach the store at the next call of this method.
   func loseHeldCallsUntilLater() {
     for call in lost { _ = harness.response(call, of: self) }
     lost = heldCalls.map { $0.1 }
@@ -227,12 +228,12 @@ final class Process {
   }
 }
 
-/// The store, processes and one clock for all.
+/// The model store, the processes and their shared clock.
 final class ComponentHarness {
   var store = ModelStore()
   var now = Instant(nanoseconds: 1_000_000_000)
   private(set) var processes: [Process] = []
-  /// Who sent each Txn that wrote, by revision.
+  /// The index of the process that wrote each revision.
   private(set) var writers: [Int64: Int] = [:]
 
   var moment: Moment {
@@ -262,7 +263,7 @@ final class ComponentHarness {
     return response
   }
 
-  /// Lets everything happen that happens at this time.
+  /// Runs all processes until they are idle, without advancing the time.
   func settle() {
     var rounds = 0
     while processes.map({ $0.runOnce() }).contains(true) {
@@ -271,7 +272,7 @@ final class ComponentHarness {
     }
   }
 
-  /// Time passes, from one thing due to the next.
+  /// Advances the time, from one deadline to the next.
   func advance(_ duration: Duration) {
     let end = now + duration
     settle()
@@ -294,7 +295,7 @@ final class ComponentHarness {
     store.keys(under: Bytes("/nodes/\(node)/desired/pods/"))
   }
 
-  /// Pods ever made.
+  /// The number of pods that were ever created.
   var createdPodCount: Int {
     store.history.flatMap(\.events).filter { event in
       guard let value = event.kv, event.type == .put, case .desiredPod? = StoreKey(value.key) else {

@@ -55,7 +55,7 @@ import Testing
     component.step([.tick], at: moment(1), into: &effects)
     #expect(effects == [.wake(at: due)])
     effects = []
-    // Nothing else is news before that.
+    // A step without events does not request the tick again.
     component.step([], at: moment(2), into: &effects)
     #expect(effects == [])
   }

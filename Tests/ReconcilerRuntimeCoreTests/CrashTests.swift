@@ -5,10 +5,10 @@ import ReconcilerKit
 import ReconcilerRuntimeCore
 import Testing
 
-/// The smallest real cluster under faults: everything that is made has a new name, so that each
-/// mistake leaves one too many.
+/// Tests a minimal cluster under faults. Every created object has a new name, so each bug leaves a
+/// surplus object.
 @Suite struct `A component under faults` {
-  /// Kills the process after each of its writes in turn; another one goes on.
+  /// Kills the process after each of its writes in turn. Another process then takes over.
   @Test(arguments: [Plan.Order.sequential, .independent])
   func `killed after any write, the next one completes what is wanted`(order: Plan.Order) {
     var writes = 0
@@ -37,7 +37,7 @@ import Testing
       #expect(stage.pods().count == 1, "killed after Txn \(moment)")
       moment += 1
     }
-    // A candidacy and four pods.
+    // One candidate key and four pods.
     #expect(writes == 5)
   }
 
@@ -59,7 +59,7 @@ import Testing
     #expect(nodes?.lists == 2)
   }
 
-  /// Seed 330 of the story `storage` found this: the new list equals the old view.
+  /// Found by seed 330 of the `storage` scenario: the new list equals the old view.
   @Test func `a pod that came and went within a compacted time is made again`() {
     let stage = ComponentHarness()
     let process = stage.start()
@@ -92,9 +92,9 @@ import Testing
     #expect(stage.createdPodCount == 2)
   }
 
-  /// Seeded: leaders die, sleep past their lease and wake, answers and requests are lost, late Txns
-  /// come out of buffers, histories are compacted. At every revision the pods are at most as many
-  /// as were wanted, and no Txn of one that did not lead is carried out.
+  /// In these seeded runs, leaders crash or pause beyond their lease and resume, requests and
+  /// responses are lost, delayed Txns arrive late, and the history is compacted. At every revision
+  /// there are at most the desired number of pods, and no Txn from a non-leader is applied.
   @Test func `two components never interleave, seeded`() {
     for seed in 0..<60 {
       var scenario = ComponentFaultScenario(seed: UInt64(seed))
@@ -106,8 +106,8 @@ import Testing
 
 #if PLANTED_BUGS
   @Suite struct `Planted mistakes of a component` {
-    /// Those that this small world can show; the others need pods and nodes, which the simulator
-    /// has.
+    /// The bugs that this small setup can expose. The others need the pods and nodes of the
+    /// simulator.
     @Test(arguments: [
       PlantedBug.noFence, .fenceWithoutRange, .planBeforeOwnCommit, .staleAfterWinning,
     ])
@@ -122,7 +122,7 @@ import Testing
   }
 #endif
 
-/// A seeded history of a stage.
+/// A seeded sequence of faults and changes on a `ComponentHarness`.
 private struct ComponentFaultScenario {
   let stage = ComponentHarness()
   var random: PRNG
@@ -132,7 +132,7 @@ private struct ComponentFaultScenario {
   private var checkedCount = 0
   private var pods = 0
   private let configure: (inout ControlComponent.Configuration) -> Void
-  /// Candidates of the election by key, as the history has them.
+  /// The election candidates by key, according to the store's history.
   private var candidates: [Bytes: (created: Int64, lease: Int64)] = [:]
 
   init(
@@ -184,7 +184,7 @@ private struct ComponentFaultScenario {
       start()
     case 1: process.isPaused.toggle()
     case 2:
-      // More are wanted: what is surplus never shows as a mistake.
+      // Only increase the desired count. After a decrease, surplus pods would not indicate a bug.
       desiredCount += 1
       stage.setDesiredCount(desiredCount)
     case 3:
@@ -248,7 +248,7 @@ private struct ComponentFaultScenario {
     checkedCount = stage.store.history.count
   }
 
-  /// The writer held the oldest candidacy when its Txn was carried out.
+  /// Checks that the writer was the oldest candidate when its Txn was applied.
   private mutating func checkWriterIsLeader(_ writer: Process?, at revision: Int64) {
     guard let writer else { return }
     let leader = candidates.min { $0.value.created < $1.value.created }

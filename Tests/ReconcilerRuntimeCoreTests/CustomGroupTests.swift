@@ -8,7 +8,7 @@ import Reconcilers
 import Registry
 import Testing
 
-/// The controller manager's reconcilers, on kinds that are defined while they run.
+/// Tests the controller manager's reconcilers with kinds that are defined while they run.
 @Suite struct `A component and custom kinds` {
   private let stage = ComponentHarness()
   private let process: Process
@@ -33,7 +33,7 @@ import Testing
     }
   }
 
-  /// Deletes as an API server does.
+  /// Deletes an object as an API server does.
   private func delete(_ path: String) throws {
     let key = Bytes("/registry/\(path)")
     let object = try StoredObject(decoding: #require(stage.store.keys(under: key).first))
@@ -46,7 +46,7 @@ import Testing
     }
   }
 
-  /// Stores a definition as the last release did, without any conditions.
+  /// Stores a definition as the previous release did, without any conditions.
   private func define(_ plural: String, _ kind: String = "Widget", group: String = "e.example") {
     let names: JSONValue = [
       "plural": .string(plural), "singular": .string(String(plural.dropLast())),
@@ -71,7 +71,7 @@ import Testing
     return conditions?.contains { $0["type"] == "Established" && $0["status"] == "True" } == true
   }
 
-  /// Stores a Widget, or a ConfigMap where `path` names one. Its uid is its name.
+  /// Stores a Widget, or a ConfigMap if `path` refers to one. Its UID equals its name.
   private func object(_ path: String, owner: (String, String)? = nil, finalizers: JSONValue = []) {
     let parts = path.split(separator: "/").map(String.init)
     let name = JSONValue.string(parts[parts.count - 1])

@@ -15,7 +15,7 @@ import Testing
   private static let rules: JSONValue = [
     ["apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["nodes"]]
   ]
-  /// An API server answers with this.
+  /// The API server's response for an admitted step.
   private static let admitted = DelegatedStep.Outcome.admitted(
     ObjectTransaction(writes: [.put(key: nodeKey, value: #"{"metadata":{"name":"made"}}"#)]))
 
@@ -42,7 +42,7 @@ import Testing
     try configure("validatingadmissionpolicybindings", "spec", binding)
   }
 
-  /// Starts a reconciler that makes a Node and a key beside it, unless there is a blocker.
+  /// Starts a reconciler that creates a Node and one other key, unless the blocker key exists.
   private func start() -> Process {
     let script = ScriptedReconciler { view in
       guard view[Self.extraKey] == nil, view[Self.blocker] == nil else { return .nothing }

@@ -6,7 +6,8 @@ import ReconcilerRuntimeCore
 import Registry
 import Testing
 
-/// `.txn` calls that write below `/nodes/`: what a `PodCountReconciler` commits.
+/// Returns whether the call is a Txn that writes under `/nodes/`, as the commits of a
+/// `PodCountReconciler` do.
 func isCommit(_ call: StoreCall) -> Bool {
   guard case .txn(let txn) = call else { return false }
   return txn.success.contains { operation in
@@ -84,7 +85,7 @@ extension Process {
     #expect(second.filler.isActive && !third.filler.isLeading)
     #expect(stage.createdPodCount == 2)
     #expect(stage.store.keys(under: "/election/").count == 2)
-    // One that was over already is no trouble.
+    // A former lease that has already expired causes no error.
     let fourth = stage.start { $0.previousLease = lease }
     stage.advance(.seconds(1))
     #expect(fourth.component.status.lease != nil && second.filler.isActive)
@@ -102,7 +103,7 @@ extension Process {
     stage.advance(.seconds(15))
     #expect(second.filler.isActive)
     #expect(stage.createdPodCount == 2)
-    // Its Txns reach the store only now.
+    // The former leader's Txns reach the store only now.
     let revision = stage.store.revision
     first.release()
     #expect(stage.store.revision == revision)
@@ -112,7 +113,7 @@ extension Process {
     #expect(first.filler.counters.fenceFailures >= 1)
     #expect(!first.filler.isLeading)
     #expect(stage.createdPodCount == 2)
-    // It stands behind the one that leads now.
+    // The former leader is now a candidate behind the new leader.
     second.send(.stop)
     stage.advance(.seconds(1))
     #expect(first.filler.isActive)
@@ -133,7 +134,7 @@ extension Process {
     stage.advance(.seconds(1))
     #expect(second.filler.isActive)
     #expect(!first.filler.isLeading)
-    // It stands anew, behind the other.
+    // The process becomes a candidate again, behind the other one.
     #expect(stage.store.keys(under: "/election/").count == 2)
   }
 
@@ -227,11 +228,11 @@ extension Process {
     stage.settle()
     held = process.heldCalls
     #expect(held.count == 1)
-    // Nobody knows what became of it; the component goes on.
+    // The outcome of the write is unknown, and the component continues.
     process.loseHeldCalls()
     stage.advance(.seconds(5))
     #expect(stage.createdPodCount == 1)
-    // Now it comes out of some buffer.
+    // Now the delayed write reaches the store.
     let revision = stage.store.revision
     for (_, call) in held { _ = stage.store.respond(call, now: stage.now) }
     #expect(stage.store.revision == revision)
@@ -248,7 +249,7 @@ extension Process {
         return .immediate
       }
       resignations += 1
-      // The first two go nowhere.
+      // The first two requests are lost.
       return resignations < 3 ? .requestLost : .immediate
     }
     stage.setDesiredCount(1)
@@ -317,7 +318,7 @@ extension Process {
     let tally = second.component.status.reconcilers[1].counters
     #expect(tally.commits + tally.conflicts == 0)
     #expect(tally.plans > 1)
-    // The leader's death stops nothing: the standby acts a second later.
+    // If the leader crashes, the standby acts one second later.
     first.isAlive = false
     stage.setDesiredCount(5)
     stage.advance(.milliseconds(900))
@@ -332,7 +333,7 @@ extension Process {
     let stage = ComponentHarness()
     let (first, second) = (stage.start(), stage.start())
     stage.advance(.seconds(1))
-    // The standby's watch of the nodes is silent from now on, and progress too.
+    // From now on, the standby's node watch receives no events and no progress notifications.
     second.isMuted = { $0.hasPrefix("/nodes/") }
     stage.setDesiredCount(3)
     stage.settle()
@@ -350,11 +351,12 @@ extension Process {
   @Test func `a quiet collection is asked for progress, once, and the leader acts`() {
     let stage = ComponentHarness()
     let process = stage.start()
-    // Writes that no informer follows: the store is ahead of every watch.
+    // No informer watches these keys, so the store is ahead of every watch.
     for count in 0..<5 { stage.store.put(.actualNode("n\(count)"), "{}") }
     stage.advance(.seconds(1))
     #expect(process.filler.isActive)
-    // The pods', the candidates', and one for each that admission reads.
+    // One request for the pods, one for the candidates, and one for each collection that admission
+    // reads.
     #expect(process.progressRequests <= 2 + ObjectRegistry.collections.count)
   }
 
@@ -368,7 +370,7 @@ extension Process {
     first.send(.stop)
     stage.advance(.seconds(1))
     #expect(second.filler.isLeading && !second.filler.isActive)
-    // Every 20 ms at most, and once for each that admission reads.
+    // At most one request every 20 ms, plus one for each collection that admission reads.
     #expect((2...(51 + ObjectRegistry.collections.count)).contains(second.progressRequests))
     second.lag = 0
     stage.advance(.seconds(1))
@@ -386,7 +388,7 @@ extension Process {
     first.send(.stop)
     stage.settle()
     #expect(second.filler.isLeading && !second.filler.isActive)
-    // The pause before the next request has begun; now comes something newer by itself.
+    // A newer event arrives during the delay before the next request.
     let requestsBefore = second.progressRequests
     second.lag = 0
     stage.setDesiredCount(4)
@@ -406,7 +408,7 @@ extension Process {
     process.isMuted = { _ in false }
     stage.settle()
     #expect(stage.createdPodCount == 2)
-    // Another node's change makes the same reconciler plan; this node's key is settled by now.
+    // A change to another node triggers the same reconciler. This node's key is up to date by now.
     process.isMuted = { $0.hasPrefix("/nodes/") }
     stage.setDesiredCount(5)
     stage.settle()

@@ -37,7 +37,7 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
       ])
   }
 
-  /// Against the naive comparison, on seeded tables.
+  /// Compares with a naive implementation, on seeded random tables.
   @Test func `is the same as by comparing each key, seeded`() throws {
     for seed in 0..<200 {
       var random = PRNG(seed: UInt64(seed))
@@ -69,7 +69,7 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
     #expect(pod.key == .object(ObjectKey(.pod, namespace: "default", name: "web")))
     #expect(pod.meta.uid == "u1")
     #expect(pod.createRevision == 4 && pod.modRevision == 9 && pod.lease == 3)
-    // These count by their keys, whatever their values are.
+    // Only the keys of these entries matter, not their values.
     for bare in [
       "/nodes/n1/heartbeat", "/election/scheduler/00000000000000ff",
       "/nodes/n1/grants/registry/secrets/ns/db",
@@ -106,8 +106,8 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
       reason("/registry/pods/default/web", "") == .notJSON(.unexpectedEnd, line: 1, column: 1))
   }
 
-  /// A peer's bytes, cut and flipped: an object or an error, never a trap, and the same whether the
-  /// text is read at once or at the first look.
+  /// Truncated and corrupted bytes must give an object or an error, never a crash, and the same
+  /// result with eager and lazy decoding.
   @Test func `mutated values, seeded`() {
     let text = Bytes(
       """

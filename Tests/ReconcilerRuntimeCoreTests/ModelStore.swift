@@ -2,12 +2,12 @@ import Base
 import EtcdAPI
 import Objects
 
-/// A store as small as tests need it: keys, revisions, Txns, leases, the history for watches. What
-/// it answers is what etcd answers (api/etcdserverpb; server/etcdserver/apply).
+/// A minimal store for tests, with keys, revisions, transactions, leases and a history for watches.
+/// It responds as etcd does (api/etcdserverpb; server/etcdserver/apply).
 struct ModelStore {
   private(set) var revision: Int64 = 1
   private(set) var keys: [Bytes: KeyValue] = [:]
-  /// Whole revisions, ascending.
+  /// The events of each revision, in ascending order.
   private(set) var history: [(revision: Int64, events: [EtcdAPI.Event])] = []
   private(set) var compacted: Int64 = 0
   private(set) var leases: [Int64: Instant] = [:]
@@ -68,7 +68,7 @@ struct ModelStore {
     return response
   }
 
-  /// The keys as they were, by the whole history.
+  /// Returns the keys at a past revision, by replaying the history.
   private func keys(at target: Int64) -> [KeyValue] {
     var past: [Bytes: KeyValue] = [:]
     for (revision, events) in history where revision <= target {
@@ -120,7 +120,7 @@ struct ModelStore {
       end.isEmpty
       ? keys[compare.key].map { [$0] } ?? []
       : keys.values.filter { covers(compare.key, end, $0.key) }
-    // A missing key compares as revision 0; an empty range holds.
+    // A missing key compares as revision 0, and a comparison of an empty range succeeds.
     if found.isEmpty && end.isEmpty { found = [KeyValue()] }
     return found.allSatisfy { value in
       let (own, target): (Int64, Int64) =
@@ -187,7 +187,7 @@ struct ModelStore {
 
   // MARK: - Watches
 
-  /// What a watch from `start` has missed; nil where that is compacted.
+  /// Returns the events for a watch from `start`, or nil if that revision is compacted.
   func events(
     of request: WatchCreateRequest, from start: Int64, upTo end: Int64
   ) -> [EtcdAPI.Event]? {

@@ -7,7 +7,8 @@ import ReconcilerRuntimeCore
 import Reconcilers
 import Testing
 
-/// Runs `PodCountReconciler`, and records the crash context wherever it would trap: on a node that wants 13.
+/// Runs `PodCountReconciler`, and records the crash context wherever it would trap: for a node that
+/// requests 13 pods.
 private struct CrashingReconciler: Reconciler {
   let name = "filler"
   let electsLeader = true

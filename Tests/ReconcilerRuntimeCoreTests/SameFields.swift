@@ -1,6 +1,6 @@
 import Objects
 
-/// Tells whether the facts of two pods are equal, including those that are decoded on first use.
+/// Returns whether the decoded fields of two pods are equal, including lazily decoded ones.
 func haveSameFields(_ left: PodSummary?, _ right: PodSummary?) -> Bool {
   guard let left, let right else { return left == nil && right == nil }
   return (left.node, left.phase, left.isReady, left.readySince, left.scheduler, left.isGated)
@@ -9,8 +9,8 @@ func haveSameFields(_ left: PodSummary?, _ right: PodSummary?) -> Bool {
       == (right.priority, right.requirements, right.affinityRules, right.claims)
 }
 
-/// Tells whether two objects hold equal values in all their fields, or are both absent. A field
-/// that cannot be compared counts as different.
+/// Returns whether two objects have equal values in all fields, or are both nil. A field that
+/// cannot be compared counts as different.
 func haveSameFields<Object: AnyObject>(_ left: Object?, _ right: Object?) -> Bool {
   guard let left, let right else { return left == nil && right == nil }
   func isEqual<Value: Equatable>(_ value: Value, _ other: Any) -> Bool { value == other as? Value }

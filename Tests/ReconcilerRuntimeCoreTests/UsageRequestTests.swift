@@ -6,8 +6,8 @@ import ReconcilerKit
 import ReconcilerRuntimeCore
 import Testing
 
-/// Asks for usage whenever it is planned without an answer. With one, it writes a key that is named
-/// after the number of answers that it remembers.
+/// Requests usage whenever it is reconciled without it. With usage, it writes a key that is named
+/// after the number of responses that it remembers.
 private struct UsageRequester: Reconciler {
   let name = "asker"
   let electsLeader = true

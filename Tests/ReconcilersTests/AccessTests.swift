@@ -45,7 +45,7 @@ import Testing
           "name": "system:unauthenticated",
         ],
       ])
-    // Kubernetes 1.33's `kubectl get clusterrole system:kube-scheduler -o yaml`, one rule of it.
+    // One rule from `kubectl get clusterrole system:kube-scheduler -o yaml` of Kubernetes 1.33.
     let scheduler = try role(world, "system:kube-scheduler")
     #expect(
       scheduler.json["rules"]?.array?.contains([
@@ -71,11 +71,11 @@ import Testing
       #expect(object["aggregationRule"] == json["aggregationRule"], "\(name)")
       #expect(object["subjects"] == json["subjects"], "\(name)")
       #expect(object["roleRef"] == json["roleRef"], "\(name)")
-      // What is gathered comes later.
+      // Aggregated rules are filled in later.
       guard json["aggregationRule"] == nil else { continue }
       var rules = json["rules"]?.array ?? []
       if name == "system:aggregate-to-edit" {
-        // That distribution's only, see the fixtures' README.
+        // These exist only in that distribution; see the fixtures' README.
         rules = rules.map { rule in
           let others = (rule["resources"]?.array ?? []).filter { $0 != "endpoints" }
           return rule.setting(["resources"], .array(others))
@@ -134,7 +134,7 @@ import Testing
           for: Step([.create(key.kind, object)]), in: view, context: &context)
       }
     }
-    // Each binding binds a role that is there.
+    // Each binding refers to an existing role.
     let roles = Set(policy.roles.map { "\($0.key.namespace)/\($0.key.name)" })
     for (key, binding) in policy.bindings {
       #expect(roles.contains("\(key.namespace)/\(binding["roleRef"]?["name"]?.string ?? "")"))

@@ -6,13 +6,13 @@ import Testing
 
 @testable import Reconcilers
 
-/// A workload `web` whose pods request 100m, and its autoscaler, which aims at 50 % of that.
+/// A workload `web` whose pods request 100m, and its autoscaler with a target of 50%.
 struct AutoscaledWorld {
   static let key = ObjectKey(.horizontalPodAutoscaler, namespace: "a", name: "web")
   var world: World
   let target: ObjectKey
 
-  /// `spec` adds to the autoscaler's spec. Nothing is decided before the first period.
+  /// `spec` is merged into the autoscaler's spec. Nothing is decided before the first period.
   init(_ kind: Kind = .replicaSet, replicas: Int64, _ spec: JSONValue = [:], seed: UInt64 = 1) {
     target = ObjectKey(kind, namespace: "a", name: "web")
     world = World([AutoscalerReconciler()], seed: seed)
@@ -62,7 +62,7 @@ struct AutoscaledWorld {
     ])
   }
 
-  /// For each load, the pods share so many thousandths of a core for a period. Returns the sizes.
+  /// Runs one period for each load, in millicores shared by all pods. Returns the replica counts.
   @discardableResult
   mutating func run(_ loads: [Int64]) -> [Int64] {
     loads.map { load in

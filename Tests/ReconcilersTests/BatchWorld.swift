@@ -5,22 +5,22 @@ import ReconcilerKit
 
 @testable import Reconcilers
 
-/// A world with one Job or CronJob, both named `j`. Its pods start by themselves, and end only when
-/// a move says so. It begins at 2026-09-21T14:13:20Z.
+/// A test cluster with one Job or CronJob named `j`. Its pods start automatically, and exit only by
+/// a `Move`. The clock starts at 2026-09-21T14:13:20Z.
 struct BatchWorld {
   var world: World
   let key: ObjectKey
 
   static let reconcilers: [any Reconciler] = [JobReconciler(), CronJobReconciler(), JobExpiry()]
 
-  /// A move that concerns one pod takes the first that is active, by name.
+  /// A test action. One that affects a single pod uses the first active pod by name.
   enum Move {
     case exit(Int64)
     case restarts(Int64)
     case evict
     /// Sets a field of the pod's metadata.
     case mark(String, JSONValue?)
-    /// All deleted pods end.
+    /// Terminates all deleted pods.
     case stop
     case pass(Int64)
     /// Sets members of the spec, given as JSON without its braces.
@@ -60,7 +60,7 @@ struct BatchWorld {
   var pods: [StoredObject] { Array(world.store.objects(.pod)) }
   var active: [StoredObject] { pods.filter(\.isActivePod) }
 
-  /// The reasons of the Events about the object, in the order in which they were told.
+  /// The reasons of the object's Events, in the order in which they were recorded.
   var reasons: [String] {
     world.store.objects(.event).filter { $0.json["involvedObject"]?["name"] == "j" }
       .sorted { $0.modRevision < $1.modRevision }.compactMap { $0.json["reason"]?.string }
@@ -91,7 +91,8 @@ struct BatchWorld {
     }
   }
 
-  /// Runs the reconcilers, and nodes that start new pods and remove deleted ones that have ended.
+  /// Runs the reconcilers, and simulates nodes that start new pods and remove deleted ones that
+  /// have exited.
   mutating func settle() {
     var revision: Int64
     repeat {

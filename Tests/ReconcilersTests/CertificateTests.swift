@@ -12,7 +12,7 @@ import Testing
   private typealias Samples = SampleRequests
   private let key = ObjectKey(.certificateSigningRequest, name: "r")
 
-  /// Their signers' "certificate" says from when until when it holds.
+  /// The reconcilers, with fake signers whose "certificate" is its validity period.
   static var reconcilers: [any Reconciler] {
     var signers = CertificateSigners()
     for signer in SigningRequest.Signer.allCases {

@@ -4,9 +4,9 @@ import Objects
 
 @testable import Reconcilers
 
-/// What tests put into a view: objects as the store holds them.
+/// Builds stored objects for the views of tests.
 extension StoredObject {
-  /// An API object by its own `kind` and `metadata`.
+  /// Returns an API object, keyed by its own `kind` and `metadata`.
   static func of(_ json: JSONValue, revision: Int64 = 1) -> StoredObject {
     guard let object = json.object,
       let kind = Kind.stored(
@@ -20,7 +20,7 @@ extension StoredObject {
 }
 
 extension JSONValue {
-  /// The value with another one at a path of member names, made where there is none.
+  /// Returns a copy with `value` at a path of member names, creating missing objects.
   func setting(_ path: [String], _ value: JSONValue?) -> JSONValue {
     guard let name = path.first else { return value ?? .null }
     var members = object ?? JSONObject()

@@ -10,7 +10,7 @@ import Testing
 @Suite struct `A CronJob` {
   static let hourly = #""schedule": "14 * * * *""#
 
-  /// Gives the time for which each Job was scheduled, with a star where the status says active.
+  /// Returns the scheduled time of each Job, with a star if the status lists it as active.
   func jobs(_ scene: BatchWorld) -> String {
     let active = scene.status?["active"]?.array?.map { $0["uid"]?.string } ?? []
     return scene.world.store.objects(.job).map { job in
@@ -56,7 +56,7 @@ import Testing
     #expect(scene.reasons == ["InvalidSchedule"])
   }
 
-  /// Kubernetes once gave up for good after 100 missed starts.
+  /// Older Kubernetes versions gave up permanently after 100 missed starts.
   @Test(arguments: [5, 36_500] as [Int64])
   func `runs once after days or a century of downtime, and goes on`(days: Int64) {
     var scene = BatchWorld(.cronJob, #""schedule": "* * * * *""#)

@@ -10,7 +10,7 @@ import Testing
   private let controller = DaemonSetReconciler()
   private let surge = SetScene.rolling(["maxSurge": 1, "maxUnavailable": 0])
 
-  /// Makes a scene with the nodes 0, 1 and 2. `first` is the spec of node 0.
+  /// Creates a scene with the nodes 0, 1 and 2. `first` is the spec of node 0.
   private func scene(_ spec: JSONValue = [:], first: JSONValue = [:], pods: String) -> SetScene {
     var scene = SetScene(controller, spec: spec, pods: pods)
     for node in [SetScene.node("0", first), SetScene.node("1"), SetScene.node("2")] {
@@ -19,7 +19,7 @@ import Testing
     return scene
   }
 
-  /// Each row has the pods and the moves that follow, as `SetScene` writes them.
+  /// Each row has the pods and the expected actions, in the notation of `SetScene`.
   private func expect(
     _ spec: JSONValue, first: JSONValue = [:], _ rows: KeyValuePairs<String, String>
   ) {

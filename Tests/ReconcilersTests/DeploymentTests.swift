@@ -6,8 +6,8 @@ import Testing
 
 @testable import Reconcilers
 
-/// Expected behaviour: kubernetes.io/docs/concepts/workloads/controllers/deployment, and the texts
-/// and reasons of its controller.
+/// The expected behavior is from kubernetes.io/docs/concepts/workloads/controllers/deployment, and
+/// the messages and reasons are those of its controller.
 @Suite struct `The deployment reconciler` {
   let now = WallTime(milliseconds: 1_790_000_000_000)
   let reconciler = DeploymentReconciler()
@@ -44,7 +44,7 @@ import Testing
     ]
   }
 
-  /// A ReplicaSet of the Deployment whose pods are as many as it asks for, all available.
+  /// Returns a ReplicaSet of the Deployment that has all its replicas available.
   func set(
     _ name: String, _ image: String, _ replicas: Int64, revision: Int64, of desired: Int64 = 10,
     created: Int64 = 0, _ changes: Changes = []
@@ -185,7 +185,8 @@ import Testing
   }
 
   @Test func `the hash is FNV-1a of the canonical template, in the safe alphabet`() {
-    // FNV-1a 32 of `{"spec":{}}` is 0x6f1a7dcb by the reference parameters (computed apart).
+    // The FNV-1a 32 hash of `{"spec":{}}` is 0x6f1a7dcb, computed independently with the reference
+    // parameters.
     let plain: JSONValue = ["spec": [:]]
     var hash: UInt32 = 0x811c_9dc5
     for byte in Array("{\"spec\":{}}".utf8) { hash = (hash ^ UInt32(byte)) &* 0x0100_0193 }
@@ -202,12 +203,12 @@ import Testing
     let labelled = template("v1").setting(["metadata", "labels", "pod-template-hash"], "x")
     #expect(areAlike(template("v1"), labelled))
     #expect(!areAlike(template("v1"), template("v2")))
-    // An empty object may say something: a volume of the kind emptyDir.
+    // An empty object can be significant, such as an emptyDir volume.
     let emptyDir: JSONValue = ["spec": ["volumes": [["name": "v", "emptyDir": [:]]]]]
     #expect(!areAlike(emptyDir, ["spec": ["volumes": [["name": "v"]]]]))
   }
 
-  /// A view may be older than its pods: one that has become ready since is missed.
+  /// The view may be stale and miss that a pod has become ready.
   @Test func `an old pod goes for nothing only while it is not ready`() {
     let unready: Changes = [
       (["status", "readyReplicas"], 0), (["status", "availableReplicas"], 0),
@@ -222,7 +223,7 @@ import Testing
     #expect(step?.guards == [.unchanged(deployment)] + oldPods.map { .unchanged($0) })
   }
 
-  /// Objects of earlier versions lack fields that every object has since.
+  /// Objects from earlier versions lack fields that are now defaulted.
   @Test func `a template that was completed since asks for the same pods`() {
     func template(_ reference: JSONValue) -> JSONValue {
       let item: JSONValue = ["path": "cpu", "resourceFieldRef": reference]
@@ -238,7 +239,7 @@ import Testing
     #expect(!areAlike(old, template(["resource": "limits.cpu", "divisor": "1"])))
   }
 
-  /// A changed spelling would replace every pod.
+  /// Otherwise a different notation of a quantity would replace every pod.
   @Test(arguments: [
     ("128Mi", "134217728", true), ("1", "1000m", true), ("0.5", "500m", true),
     ("1G", "1Gi", false), ("1", "1001m", false),
@@ -366,7 +367,7 @@ import Testing
     }
     #expect(deleted([old(3), old(4), old(2)]) == ["old2", "old3"])
     #expect(deleted([old(3)]) == [])
-    // While an old pod is there, the rollout is not complete.
+    // The rollout is not complete while an old pod exists.
     #expect(deleted([busy, old(3), old(4)]) == [])
   }
 
@@ -375,15 +376,16 @@ import Testing
   struct Rolling: CustomTestStringConvertible {
     let scenario: String
     let spec: (replicas: Int64, surge: JSONValue, unavailable: JSONValue)
-    /// What it asks for and how many of its pods are available.
+    /// The desired replicas, and the numbers of existing and available pods.
     let old: (replicas: Int64, pods: Int, ready: Int)
     let new: (replicas: Int64, pods: Int, ready: Int)
     let sizes: [String]
     var testDescription: String { scenario }
   }
 
-  /// Kubernetes' rule by hand. 20: 25 pods in all, 13 before, so 8 become 15 and 3 become 6; the 4
-  /// that are left go to the largest. 5: 7 in all, so 8 become 4, which is all that is to go.
+  /// Computed by hand with Kubernetes' rule. For 20: the total grows from 13 to 25, so 8 becomes 15
+  /// and 3 becomes 6, and the remaining 4 go to the largest. For 5: the total is 7, so 8 becomes 4,
+  /// which covers the entire reduction.
   @Test(
     arguments: [
       (20, ["old:19", "new:6"]), (5, ["old:4", "new:3"]), (0, ["old:0", "new:0"]),

@@ -65,7 +65,7 @@ import Testing
     #expect(desired?.value == older)
   }
 
-  /// The node refuses a pod that does not choose it, as the kubelet does: it must know its labels.
+  /// Like the kubelet, the node rejects a pod that does not select it, so it needs its labels.
   @Test func `a pod that chooses its nodes is told with the node's labels`() throws {
     var scenario = NodeScenario([dispatcher])
     let labels: JSONValue = ["disk": "hdd"]
@@ -85,7 +85,7 @@ import Testing
     #expect(scenario.view[desiredKey]?.modRevision == first.modRevision)
   }
 
-  /// The store lets a node read exactly what it has a grant for.
+  /// The store lets a node read exactly the objects for which it has a grant.
   @Test func `a node may read what its pods' variables come from, as long as it has them`() throws {
     var scenario = NodeScenario([dispatcher])
     let variables: JSONValue = [
@@ -101,7 +101,8 @@ import Testing
     let settings = StoreKey.grant(node: "n1", key: "/registry/configmaps/default/settings")
     let secret = StoreKey.grant(node: "n1", key: "/registry/secrets/default/db")
     scenario.put(podObject("p", node: "n1", spec: variables))
-    // One Txn: what the node is told of it can read.
+    // The pod and its grants are in one transaction, so the node can read everything that the pod
+    // references.
     #expect(scenario.plan(dispatcher, .key(desiredKey)).steps.map(\.intents.count) == [3])
     scenario.runUntilIdle()
     #expect(scenario.view[secret]?.json["pods"] == ["uid-p"])
@@ -166,11 +167,11 @@ import Testing
     var now = NodeScenario([dispatcher])
     now.put(podObject("p", node: "n1"))
     now.runUntilIdle()
-    // A copy that knows the desired key but not the pod.
+    // A stale view that has the desired key but not the pod.
     var stale = NodeScenario()
     stale.put(desiredKey, .object(try #require(now.view[desiredKey]).json))
     let step = try #require(stale.plan(dispatcher, .key(desiredKey)).steps.first)
-    // What it read of the desired key is not older here: the pod's existence refuses it.
+    // The view of the desired key is current, so the guard on the pod's absence rejects the step.
     let present = try #require(now.view[desiredKey])
     #expect(throws: ClusterView.CompareFailure.self) {
       try now.apply(Step([.remove(present)], guards: step.guards))

@@ -22,7 +22,7 @@ import Testing
     "metadata": ["labels": ["app": "web"]], "spec": ["containers": [["name": "c", "image": "i"]]],
   ]
 
-  /// Five ready pods of each kind of controller, and then the budget.
+  /// Creates five ready pods for each kind of controller, and then the budget.
   private func world(_ spec: JSONValue, of kinds: [Kind] = [.deployment], seed: UInt64 = 1) -> World
   {
     var world = World(

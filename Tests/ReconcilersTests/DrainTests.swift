@@ -7,17 +7,18 @@ import Testing
 
 @testable import Reconcilers
 
-/// The real reconcilers from a pod's deletion to its release. The tests play the proxies.
+/// Runs the real reconcilers from a pod's deletion until it may stop. The tests simulate the
+/// proxies.
 @Suite struct `The drain of a deleted pod` {
   private let desired = StoreKey.desiredPod(node: "n1", uid: "uid-p")
   private let request = StoreKey.drain(uid: "uid-p")
 
-  /// The cluster in which the Service's only pod is deleted.
+  /// The configuration of the cluster in which the Service's only pod is deleted.
   private struct Options {
     var nodes = 2
     var proxies = ["n1", "n2"]
     var ready: JSONValue = "True"
-    /// Replaces members of the Service's spec.
+    /// Overrides fields of the Service's spec.
     var service: JSONValue = [:]
     var hasNetworkReconciler = true
   }

@@ -6,12 +6,12 @@ import Testing
 
 @testable import Reconcilers
 
-/// Nodes that a kubelet registered, and what others write on Keelson's own.
+/// Nodes that a kubelet registered, and changes that other writers make to Keelson's own nodes.
 @Suite struct `Nodes and those who write them` {
   private let lease = StoreKey.object(
     ObjectKey(.lease, namespace: "kube-node-lease", name: "k1"))
 
-  /// A kubelet's Node, which says how it is, and its Lease.
+  /// Creates a kubelet's Node, optionally with a posted status, and its Lease.
   private func scenario(posted: Bool = true) -> NodeScenario {
     var scenario = NodeScenario([NodeLifecycle()])
     var node = nodeObject("k1")
@@ -79,7 +79,7 @@ import Testing
     #expect(ready["status"] == "Unknown" && ready["reason"] == "NodeStatusUnknown")
     #expect(ready["message"] == "Kubelet stopped posting node status.")
     #expect(scenario.node("k1")?.node?.taints.first?.key == "node.kubernetes.io/unreachable")
-    // The kubelet renews, and posts its status when it sees what has become of it.
+    // The kubelet renews its Lease, and posts its status when it sees the Unknown condition.
     renew(&scenario)
     scenario.runUntilIdle()
     #expect(scenario.node("k1")?.condition("Ready")?["status"] == "Unknown")
@@ -118,7 +118,7 @@ import Testing
     #expect(view.lastLeaseRenewal(ofNode: "k1") == WallTime(milliseconds: 300_000))
   }
 
-  // MARK: - Own nodes
+  // MARK: - Nodes with a Keelson agent
 
   private func ownNode() -> NodeScenario {
     var scenario = NodeScenario([NodeLifecycle()])

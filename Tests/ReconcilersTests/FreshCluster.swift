@@ -4,9 +4,9 @@ import JSON
 import Objects
 import Testing
 
-/// What a fresh control plane of Kubernetes holds, by `Fixtures/kube-bootstrap`.
+/// The objects of a new Kubernetes control plane, from `Fixtures/kube-bootstrap`.
 enum FreshCluster {
-  /// The objects of a file, by namespace and name, in its order.
+  /// Returns the objects of a fixture file in order, keyed by namespace and name.
   static func objects(_ name: String) throws -> [(key: String, json: JSONValue)] {
     let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
       .deletingLastPathComponent()
@@ -19,7 +19,7 @@ enum FreshCluster {
     }
   }
 
-  /// An object as the recordings show it: without what each one has for itself.
+  /// Returns an object as the fixtures record it: without its instance-specific fields.
   static func normalized(_ object: StoredObject) -> JSONValue {
     var json = object.json
     json.edit("metadata") { meta in

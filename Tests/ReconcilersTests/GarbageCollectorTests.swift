@@ -62,7 +62,7 @@ import Testing
     return options.propagation
   }
 
-  /// The uids of the owners that an update leaves.
+  /// Returns the uids of the owners that remain after an update.
   func owners(_ plan: Plan) -> [String]? {
     guard plan.steps.count == 1, case .update(_, let to)? = plan.steps.first?.intents.first else {
       return nil
@@ -107,7 +107,7 @@ import Testing
   ])
   func `owners of unknown kinds are never taken for gone`(owner: JSONValue) {
     #expect(plan(Self.object("Pod", "p", owners: [owner])) == .nothing)
-    // Beside one that is gone, that one alone is taken out.
+    // If another owner is deleted, only that reference is removed.
     let both = Self.object("Pod", "p", owners: [owner, Self.owner("ReplicaSet", "r")])
     #expect(owners(plan(both)) == ObjectMeta(of: both.json).owners.dropLast().map(\.uid))
   }
@@ -158,7 +158,7 @@ import Testing
       "ReplicaSet", "f", owners: [Self.owner("Deployment", "d", blocks: false)])
     let pod = Self.object("Pod", "p", owners: [Self.owner("ReplicaSet", "r")])
     #expect(plan(deployment, [blocking, free]) == .nothing)
-    // One with dependents of its own waits for them in turn.
+    // A dependent with its own dependents is also deleted in the foreground.
     #expect(deletion(plan(blocking, [deployment, pod])) == .foreground)
     #expect(deletion(plan(blocking, [deployment])) == .background)
     #expect(plan(free, [deployment]) == .nothing)
@@ -246,7 +246,7 @@ import Testing
       collector.affectedKeys(old: pod, new: nil, in: ClusterView([waiting])) == [.key(set.key)])
   }
 
-  // MARK: - Histories
+  // MARK: - Randomized scenarios
 
   static let propagations: [DeleteOptions.Propagation] = [.background, .foreground, .orphan]
 

@@ -74,7 +74,7 @@ import Testing
     #expect(scenario.view[roots] == nil)
   }
 
-  /// The last release left grants that name only the newest pod, and told no Services.
+  /// The previous release left grants that list only the newest pod, and sent no Services.
   @Test func `an older dispatcher's grants are mended, and its desired values stay`() {
     var scenario = NodeScenario([Dispatcher()])
     let spec = usesRoots.replacing("imagePullSecrets", [["name": "db"]])

@@ -18,7 +18,7 @@ import Testing
     ]
   }
 
-  /// Makes two nodes with proxies, and an Ingress whose Service is missing.
+  /// Creates two nodes with proxies, and an Ingress whose Service is missing.
   private func world(seed: UInt64 = 1) -> World {
     var world = World([IngressReconciler()], seed: seed)
     world.create(object(ObjectKey(.namespace, name: "shop")))
@@ -33,7 +33,7 @@ import Testing
     return world
   }
 
-  /// Returns the nodes that have the record, once the reconciler has come to rest.
+  /// Runs the reconciler until it is idle, and returns the nodes that have the record.
   private func nodesWithRecord(_ world: inout World) -> [String] {
     world.runUntilIdle()
     return ["n1", "n2"].filter { world.store[.desiredIngress(node: $0, name: "shop.web")] != nil }

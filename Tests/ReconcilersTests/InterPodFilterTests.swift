@@ -71,7 +71,7 @@ import Testing
       podObject("db2", node: "none", meta: labelled("db")),
     ]
     let pod = podObject("p", spec: term("podAntiAffinity"))
-    // A node without the label is no place: nobody is near there.
+    // A node without the label is in no domain, so it has no conflicts.
     #expect(["b1", "none"].contains(node(scenario(databases + [pod]))))
     let third = podObject("db3", node: "b1", meta: labelled("db"))
     let zoned = Array(Self.nodes.prefix(3))

@@ -25,7 +25,7 @@ import Testing
     indexed + #", "successPolicy": {"rules": [{\#(rule)}]}"#
   }
 
-  /// Gives the counts that are not zero, the indexes, and the last condition.
+  /// Returns the non-zero counts, the indexes, and the last condition.
   func summary(_ scene: BatchWorld) -> String {
     guard let status = scene.status else { return "gone" }
     let names = [
@@ -50,7 +50,7 @@ import Testing
     #expect(summary(scene) == "failed=2147483647 Failed:BackoffLimitExceeded")
   }
 
-  /// Plays each row with lagging views, and again with a restart after every single write.
+  /// Runs each row with stale views, and again with a restart after every write.
   func check(_ rows: [Row], restartPolicy: JSONValue = "Never", restarts: [Bool] = [false, true]) {
     for row in rows {
       for restarting in restarts {
@@ -110,7 +110,7 @@ import Testing
       ], restartPolicy: "OnFailure")
   }
 
-  /// A restart forgets these delays, as it does in Kubernetes.
+  /// A restart resets these delays, as in Kubernetes.
   @Test func `doubles the delay with each failure since the last success`() {
     let twice: [BatchWorld.Move] = [.exit(1), .pass(10), .exit(1), .pass(19)]
     check(

@@ -7,10 +7,10 @@ import Testing
 
 @testable import Reconcilers
 
-/// The dispatcher and the status reconciler have no leader: several copies act at once, each on a
-/// view of its own age, collection by collection.
+/// The dispatcher and the status reconciler have no leader. Several replicas run concurrently, and
+/// each collection of each view lags independently.
 @Suite struct `Copies that lag behind` {
-  /// The store: what holds now, and all that was written.
+  /// The store: its current state, and a log of all writes.
   private struct ModelStore {
     var view = ClusterView()
     var revision: Int64 = 100
@@ -43,7 +43,7 @@ import Testing
   private struct Replica {
     let reconciler: any Reconciler
     var view = ClusterView()
-    /// How much of the log each collection has seen.
+    /// The position in the log that each collection has reached.
     var seen: [Collection: Int] = [:]
     var queue: [WorkKey] = []
 
@@ -80,7 +80,7 @@ import Testing
       ObjectKey(.pod, namespace: "default", name: "p\(index)")
     }
 
-    /// A user, the nodes and the clock do something.
+    /// Applies a random change by a user, a node or the clock.
     mutating func applyRandomChange() throws {
       let pod = key(random.below(3))
       let node = "n\(random.below(2))"
@@ -93,7 +93,7 @@ import Testing
           podObject(
             pod.name, node: random.below(4) == 0 ? nil : node, meta: ["uid": .string("u\(uids)")]))
       case 2:
-        // Bound late.
+        // Binds a pod that was created without a node.
         guard let object = store.view[pod], object.pod?.node == "" else { return }
         try commit(Step([.bind(pod: object, node: node)]), in: store.view, byUser: true)
       case 3:
@@ -113,7 +113,7 @@ import Testing
       }
     }
 
-    /// The node does something about one of the pods that it knows of, and says so.
+    /// Changes one of the node's pods, and writes the node's report.
     private mutating func report(_ node: String) {
       let uids = store.view.entries(ofNode: node).compactMap { entry -> String? in
         switch entry.key {
@@ -140,7 +140,7 @@ import Testing
           revision: desired.modRevision, running: !ends))
     }
 
-    /// False where the store refuses it.
+    /// Commits a step. Returns false if the store rejects it.
     @discardableResult
     mutating func commit(
       _ step: Step, in view: ClusterView, byUser: Bool = false
@@ -156,7 +156,7 @@ import Testing
       return true
     }
 
-    /// What no write of any copy may do, at the revision at which it is applied.
+    /// Checks the invariants that every write must satisfy at the revision at which it is applied.
     private func check(_ write: ObjectTransaction.Write, _ before: ClusterView) {
       switch write.key {
       case .desiredPod(let node, let uid):
@@ -183,7 +183,7 @@ import Testing
       }
     }
 
-    /// One copy sees a little more, or does a little of its work.
+    /// Lets one replica receive some changes, or reconcile a key.
     mutating func stepReplica() throws {
       let index = random.below(replicas.count)
       let collections = replicas[index].reconciler.collections
@@ -194,14 +194,14 @@ import Testing
         let key = replicas[index].queue.remove(at: random.below(replicas[index].queue.count))
         let view = replicas[index].view
         let plan = replicas[index].reconciler.reconcile(key, in: view, context: &context)
-        // As the component does: what was refused is planned again.
+        // As in the real component, a key with a rejected step is requeued.
         for step in plan.steps where try !commit(step, in: view) {
           replicas[index].queue.append(key)
         }
       }
     }
 
-    /// Everybody sees everything and works until nothing is left.
+    /// Syncs all replicas and runs them until their queues are empty.
     mutating func runUntilIdle() throws {
       for _ in 0..<2000 {
         var isDone = true
@@ -241,7 +241,7 @@ import Testing
       guard let node = pod.pod?.node, !node.isEmpty else { continue }
       let key = StoreKey.desiredPod(node: node, uid: pod.meta.uid)
       guard let desired = world.store.view[key] else {
-        // It ended before its node heard of it.
+        // The pod terminated before it was sent to its node.
         #expect(pod.pod?.isTerminal == true)
         continue
       }

@@ -9,7 +9,8 @@ import Testing
   private typealias Scene = StorageScene
   private let request = ["spec", "resources", "requests", "storage"]
 
-  /// Returns a scene with the claim `data`, which no pod uses any more, and the name of its volume.
+  /// Returns a scene with the claim `data`, which no pod uses any longer, and the name of its
+  /// volume.
   private func provisioned() -> (Scene, String) {
     var scene = Scene()
     scene.create([Scene.claim(), Scene.pod(on: "n1")])
@@ -116,7 +117,7 @@ import Testing
       scene.eventCount("VolumeFailedDelete") == 1 && scene.eventCount("ProvisioningFailed") == 1)
     scene.delete(.node, "n1")
     #expect(scene.volumes.isEmpty && scene.claim("next")?.selectedNode == nil)
-    // It comes back, and finds its orders.
+    // The node returns, and finds its desired volume entries.
     scene.forcedOutcome = nil
     scene.runUntilIdle()
     #expect(scene.disks.isEmpty && scene.world.store.objects(in: .nodes).isEmpty)

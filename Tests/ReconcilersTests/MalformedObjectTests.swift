@@ -8,8 +8,8 @@ import Testing
 
 @testable import Reconcilers
 
-/// Objects in the store are untrusted: whatever they say, reconcilers answer with a plan, and
-/// the registry with a Txn or a rejection.
+/// Stored objects are untrusted: whatever they contain, reconcilers return a plan, and the registry
+/// returns a Txn or a rejection.
 @Suite struct `Reconcilers on objects that others broke` {
   static let reconcilers: [any Reconciler] =
     [
@@ -19,7 +19,7 @@ import Testing
       DisruptionReconciler(), AutoscalerReconciler(),
     ] + `Requests for certificates`.reconcilers + BatchWorld.reconcilers
 
-  /// A rollout under way, with something on its way out.
+  /// Returns a view with a rollout in progress and a terminating object.
   func view(_ seed: UInt64) -> ClusterView {
     var world = World(Self.reconcilers, seed: seed)
     world.create(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "a"]])
@@ -89,7 +89,8 @@ import Testing
     return world.store
   }
 
-  /// A value of any type: the ends of numbers, other objects' names, deep and empty ones.
+  /// Returns a random value of any type: extreme numbers, other objects' names, deep and empty
+  /// values.
   func randomValue(_ random: inout PRNG, uids: [String]) -> JSONValue? {
     switch random.below(12) {
     case 0: nil
@@ -177,12 +178,13 @@ import Testing
               let transaction = try registry.transaction(for: step, in: view, context: &context)
               #expect(transaction.compares.count + transaction.writes.count <= 128)
             } catch {
-              // A rejection is an answer.
+              // A rejection is a valid result.
             }
           }
         }
       }
-      // Most of what is broken is mended, so that the others are seen beside it.
+      // Most corrupted objects are restored, so that later ones are tested with valid objects
+      // around them.
       if random.chance(Ratio(7, in: 8)) { _ = view.put(victim) }
     }
     #expect(plans > 500)

@@ -173,7 +173,7 @@ import Testing
       }
     }
     world.runUntilIdle()
-    // Its pods are held by somebody else's finalizer.
+    // Its pods are retained by a third-party finalizer.
     let held = world.store.objects(.pod, in: "a")
     #expect((world.store[key] != nil) == !held.isEmpty)
     for pod in held {

@@ -19,7 +19,7 @@ import Testing
     ]
   }
 
-  /// Makes a cluster with one Service, which has no selector and has the name server's address.
+  /// Creates a cluster with one Service, which has no selector and has the DNS server's address.
   private func world(_ reconcilers: any Reconciler..., seed: UInt64 = 1) -> World {
     var world = World(reconcilers, seed: seed)
     world.create(object(ObjectKey(.namespace, name: "kube-system"), "spec", [:]))
@@ -31,7 +31,7 @@ import Testing
     world.store.objects(in: .network).map(\.key.bytes.text)
   }
 
-  /// Returns the IPv4 endpoints that the records give to the Service.
+  /// Returns the Service's IPv4 endpoints in the records.
   private func backends(_ world: World) -> [String] {
     var found: [String] = []
     let records = world.store.endpointsRecords(

@@ -7,7 +7,7 @@ import Testing
 @testable import Reconcilers
 
 @Suite struct `Nodes that come, fall silent and go` {
-  /// A cluster of nodes that speak.
+  /// Creates a cluster of responsive nodes.
   private func scenario(_ nodes: [String], seed: UInt64 = 1) -> NodeScenario {
     var scenario = NodeScenario([NodeLifecycle(), PodStatusReconciler(), Dispatcher()], seed: seed)
     for node in nodes { scenario.startAgent(node) }
@@ -15,7 +15,7 @@ import Testing
     return scenario
   }
 
-  /// A ready pod on a node, as all reconcilers see it.
+  /// Creates a ready pod on a node.
   private func run(
     _ pod: String, on node: String, _ spec: JSONValue, in scenario: inout NodeScenario
   ) {
@@ -39,7 +39,7 @@ import Testing
     (scenario.node(node)?.node?.taints ?? []).map { "\($0.key):\($0.effect.rawValue)" }
   }
 
-  // MARK: - Coming
+  // MARK: - Registration
 
   @Test func `a node that reports becomes a Node`() throws {
     let scenario = scenario(["n1"])
@@ -189,7 +189,7 @@ import Testing
       ])
   }
 
-  // MARK: - Silence
+  // MARK: - Unresponsive nodes
 
   @Test func `a silent node is Unknown, unreachable, and its pods are not ready`() throws {
     var scenario = scenario(["n1", "n2", "n3"])
@@ -307,7 +307,7 @@ import Testing
     scenario.runUntilIdle()
     #expect(taints(scenario, "n1").isEmpty)
     #expect(scenario.node("n1")?.node?.isReady == true && scenario.pod("p")?.pod?.isReady == true)
-    // Silent again: the time begins anew.
+    // When the node is unresponsive again, the toleration time restarts.
     scenario.remove(.heartbeat("n1"))
     scenario.runUntilIdle()
     scenario.advance(.seconds(50))
@@ -393,9 +393,9 @@ import Testing
     #expect(["stays", "goes"].map { scenario.pod($0)?.meta.isBeingDeleted } == [false, true])
   }
 
-  // MARK: - Many at once
+  // MARK: - Large outages
 
-  /// How many of `p1`, `p2`... are on their way out.
+  /// Returns how many of `p1`, `p2`... are terminating.
   private func terminatingCount(_ scenario: NodeScenario, _ count: Int) -> Int {
     var terminatingCount = 0
     for index in 1...count where scenario.pod("p\(index)")?.meta.isBeingDeleted == true {
@@ -415,7 +415,7 @@ import Testing
     scenario.resyncAll()
     scenario.runUntilIdle()
     #expect(terminatingCount(scenario, 12) == 0)
-    // Eleven of twenty are 55 percent, and no more.
+    // Eleven of twenty is exactly 55 percent.
     scenario.put(.heartbeat("n12"), [:])
     scenario.runUntilIdle()
     #expect(taints(scenario, "n1").last == "node.kubernetes.io/unreachable:NoExecute")
@@ -428,7 +428,7 @@ import Testing
     #expect(scenario.pod("p12")?.meta.isBeingDeleted == false)
   }
 
-  // MARK: - Going
+  // MARK: - Deletion
 
   @Test func `a Node deleted while its agent speaks comes back`() {
     var scenario = scenario(["n1"])
@@ -457,7 +457,7 @@ import Testing
     #expect(scenario.view.entries(ofNode: "n1").isEmpty)
   }
 
-  /// Whatever the order of planning, the cluster comes to the same rest.
+  /// The cluster converges to the same state for any order of reconciliation.
   @Test(arguments: 1...8) func `any order of planning ends alike`(_ seed: Int) throws {
     var scenario = scenario(["n1", "n2", "n3", "n4"], seed: UInt64(seed))
     for index in 1...4 { run("p\(index)", on: "n\(index)", tolerating(10), in: &scenario) }

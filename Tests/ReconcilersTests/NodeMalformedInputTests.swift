@@ -6,8 +6,8 @@ import Testing
 
 @testable import Reconcilers
 
-/// Objects in the store are the world's: whatever they hold, no reconciler traps, and all of them
-/// come to rest.
+/// Stored objects are untrusted input: whatever they contain, no reconciler may trap, and all must
+/// become idle.
 @Suite struct `Nonsense in the store` {
   private static let all: [any Reconciler] = [
     Scheduler(), Dispatcher(), PodStatusReconciler(), NodeLifecycle(),
@@ -68,7 +68,7 @@ import Testing
     .replacing("spec", rich["spec"]?.replacing("nodeName", "n1"))
   }
 
-  /// One place of the value is something else.
+  /// Replaces or removes one random part of the value.
   private static func mutate(_ value: JSONValue, _ random: inout PRNG) -> JSONValue {
     if random.below(4) == 0 { return randomValue(&random) }
     switch value {

@@ -7,21 +7,21 @@ import Testing
 
 @testable import Reconcilers
 
-/// A cluster as values: tests write into it, reconcilers plan, the registry lowers, the view
-/// applies.
+/// An in-memory cluster for tests. Tests write objects, reconcilers plan, the registry builds
+/// transactions, and the view applies them.
 struct NodeScenario {
   private(set) var view = ClusterView()
   private(set) var revision: Int64 = 100
   private(set) var context: PlanContext
-  /// What `runUntilIdle` committed, in order.
+  /// The steps that `runUntilIdle` committed, in order.
   private(set) var committed: [Step] = []
   private(set) var rejections: [Rejection] = []
-  /// The shortest wait that plans asked for since the last `runUntilIdle` began.
+  /// The shortest requeue delay that a plan has requested since `runUntilIdle` was last called.
   private(set) var requeueAfter: Duration?
   private var registry = ObjectRegistry(writer: "tester")
   private let reconcilers: [any Reconciler]
   private var queue: [WorkItem] = []
-  /// Each reconciler's own, kept as a component keeps it.
+  /// The index of each reconciler, maintained as in a real component.
   private var indexes: [(any ViewIndex)?]
 
   private var writtenBytes = 0
@@ -64,7 +64,7 @@ struct NodeScenario {
       random: context.random)
   }
 
-  // MARK: - The world's writes
+  // MARK: - External writes
 
   mutating func put(_ key: StoreKey, _ json: JSONValue) {
     revision += 1
@@ -88,18 +88,18 @@ struct NodeScenario {
     notify(old: old, new: nil)
   }
 
-  /// A node as its agent keeps it: heartbeat and report.
+  /// Writes a node's heartbeat and report, as its agent would.
   mutating func startAgent(_ node: String, _ report: JSONValue = nodeReport()) {
     put(.heartbeat(node), [:])
     if view[.actualNode(node)] == nil { put(.actualNode(node), report) }
   }
 
-  /// As a user's command does it.
+  /// Applies an intent as a user's command would.
   mutating func applyAsUser(_ intent: Intent) throws {
     try apply(Step([intent]))
   }
 
-  /// A Pod as the registry makes it of a user's manifest: with defaults and a uid of its own.
+  /// Creates a Pod through the registry, so with defaults and a new uid.
   mutating func create(_ pod: JSONValue) throws {
     let meta = pod["metadata"]?.replacing("uid", nil)
     let manifest = pod.replacing("metadata", meta).replacing("status", nil)
@@ -113,7 +113,7 @@ struct NodeScenario {
     return reconciler.reconcile(key, in: view, context: &context)
   }
 
-  /// Lowers a step and applies it, as a component and the store do.
+  /// Converts a step to a transaction and applies it, as a component and the store do.
   mutating func apply(_ step: Step) throws {
     let transaction = try registry.transaction(for: step, in: view, context: &context)
     guard !transaction.writes.isEmpty else { return }
@@ -157,7 +157,7 @@ struct NodeScenario {
     }
   }
 
-  /// Plans everything once more, as after a restart.
+  /// Queues all keys again, as after a restart.
   ///
   /// Not optimised: Swift 6.3.1 -O crashes in it (CopyToBorrowOptimization).
   @_optimize(none)
@@ -191,7 +191,7 @@ struct NodeScenario {
     if !queue.contains(work) { queue.append(work) }
   }
 
-  // MARK: - Looking
+  // MARK: - Queries
 
   func pod(_ name: String) -> StoredObject? {
     view[ObjectKey(.pod, namespace: "default", name: name)]
@@ -211,7 +211,7 @@ extension StoredObject {
   }
 }
 
-/// What an agent says of its node.
+/// Returns an agent's report of its node.
 func nodeReport(
   cpu: String = "4", memory: String = "8Gi", pods: String = "110", ready: String = "True"
 ) -> JSONValue {
@@ -246,7 +246,7 @@ func nodeObject(
   ]
 }
 
-/// A Pod of one container; `uid-<name>` unless it is told otherwise.
+/// Returns a Pod with one container. Its uid is `uid-<name>` by default.
 func podObject(
   _ name: String, node: String? = nil, requests: JSONValue = [:], meta: JSONValue = [:],
   spec: JSONValue = [:], status: JSONValue = ["phase": "Pending"]
@@ -267,7 +267,7 @@ func podObject(
   ]
 }
 
-/// What a node reports of a pod.
+/// Returns a node's report of a pod.
 func podReport(
   _ phase: String, ready: String = "False", revision: Int64 = 0, running: Bool = false,
   more: JSONValue = [:]

@@ -9,7 +9,7 @@ import Testing
   private let desired = StoreKey.desiredPod(node: "n1", uid: "uid-p")
   private let actual = StoreKey.actualPod(node: "n1", uid: "uid-p")
 
-  /// A pod that its node was told of.
+  /// Creates a pod that has been sent to its node.
   private func scenario(_ pod: JSONValue = podObject("p", node: "n1")) -> NodeScenario {
     var scenario = NodeScenario([Dispatcher(), PodStatusReconciler()])
     scenario.startAgent("n1")
@@ -159,9 +159,9 @@ import Testing
     #expect(scenario.pod("p")?.pod?.phase == .succeeded)
   }
 
-  // MARK: - What is told
+  // MARK: - Events
 
-  /// The only container waits.
+  /// Returns a status in which the only container is waiting.
   private func waiting(_ reason: String, _ message: String = "") -> JSONValue {
     let state: JSONValue = ["waiting": ["reason": .string(reason), "message": .string(message)]]
     return [
@@ -227,13 +227,13 @@ import Testing
     #expect(message.hasSuffix(event.message) && !event.message.hasPrefix("Pod was rejected"))
   }
 
-  /// Containers of one report, how the pod's status told of them before, and what is told in turn.
+  /// A test case: the containers in a report, their previous reasons, and the expected Events.
   struct FailureCase: Sendable, CustomTestStringConvertible {
     let name: String
     var before: [String: String] = [:]
     let reported: [(name: String, reason: String)]
     var pod: JSONValue = [:]
-    /// The events, and the reasons that the pod's status has when each is recorded.
+    /// The expected Events, and the reasons in the pod's status when each is recorded.
     let expected: [(event: String, reasons: [String])]
 
     var testDescription: String { name }
@@ -289,7 +289,7 @@ import Testing
       ]),
   ]
 
-  /// The kubelet tells of each; a Txn records one event.
+  /// The kubelet reports each container, but a Txn records only one Event.
   @Test(arguments: failureCases)
   func `each container that fails is told of`(_ failureCase: FailureCase) throws {
     func report(_ containers: [(name: String, reason: String)], _ more: JSONValue) -> JSONValue {
@@ -332,9 +332,9 @@ import Testing
     #expect(pod.isEquivalent(to: final))
   }
 
-  // MARK: - The way out
+  // MARK: - Deletion
 
-  /// A pod whose deletion its node was told of.
+  /// Creates a pod whose deletion has been sent to its node.
   private func deleted(finalizers: JSONValue = []) throws -> NodeScenario {
     var scenario = scenario(podObject("p", node: "n1", meta: ["finalizers": finalizers]))
     scenario.put(actual, podReport("Running", ready: "True", running: true))
@@ -411,7 +411,7 @@ import Testing
 }
 
 extension JSONValue {
-  /// An object with one member replaced.
+  /// Returns the object with one field replaced.
   func replacing(_ name: String, _ value: JSONValue?) -> JSONValue {
     var members = object ?? JSONObject()
     members[name] = value

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Reconcilers
 
-/// Kubernetes' page "Pod Priority and Preemption". Each node has four processors.
+/// Based on Kubernetes' page "Pod Priority and Preemption". Each node has four CPUs.
 @Suite struct `Making room` {
   private func pod(
     _ name: String, on node: String? = nil, cpu: Int = 2, priority: Int64 = 0,

@@ -7,7 +7,7 @@ import Testing
 
 @testable import Reconcilers
 
-/// Quotas beside the reconcilers that make pods: expected behaviour by
+/// Quotas together with the reconcilers that create pods. Expected behavior:
 /// kubernetes.io/docs/concepts/policy/resource-quotas and the conditions of apps/v1.
 @Suite struct `A quota and who makes pods` {
   private let quotaKey = ObjectKey(.resourceQuota, namespace: "default", name: "q")
@@ -117,7 +117,7 @@ import Testing
     #expect(world.store.objects(.pod, in: "default").count == 4)
   }
 
-  /// The leader before may have ended between a pod's end and its count; found by simulation.
+  /// The previous leader may have stopped between a pod's termination and the recount.
   @Test func `a new leader counts each quota anew`() throws {
     func quota(used: String, revision: Int64) throws -> StoredObject {
       let json: JSONValue = [

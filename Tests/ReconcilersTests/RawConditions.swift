@@ -1,6 +1,6 @@
 import JSON
 
-/// The conditions of a status as JSON, so that tests check the written form without the views.
+/// The conditions of a status as raw JSON, so that tests check the stored form without typed views.
 struct RawConditions {
   let list: [JSONValue]
 

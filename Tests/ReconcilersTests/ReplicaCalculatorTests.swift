@@ -6,9 +6,9 @@ import Testing
 
 @testable import Reconcilers
 
-/// The expected sizes are worked out by hand from Kubernetes' "Algorithm details".
+/// The expected sizes are calculated by hand from Kubernetes' "Algorithm details".
 @Suite struct `The replicas that a metric asks for` {
-  /// A pod; times are seconds ago.
+  /// A pod of the target. Times are in seconds ago.
   fileprivate struct Member {
     var millicores: Int64?
     var phase = "Running"
@@ -24,7 +24,8 @@ import Testing
     WallTime(milliseconds: (1_790_000_000 - seconds) * 1000)
   }
 
-  /// Returns the size, or the failure's message. A container `side` uses `side`, if that is given.
+  /// Returns the proposed size, or the failure's message. If `side` is given, it is the usage of a
+  /// second container.
   private func outcome(
     _ members: [Member], _ metric: JSONValue = AutoscaledWorld.halfOfRequest,
     spec: JSONValue = AutoscaledWorld.podSpec, side: Usage? = nil, current: Int64? = nil

@@ -86,7 +86,7 @@ import Testing
     return to["status"]?.object
   }
 
-  // MARK: - Pods made
+  // MARK: - Creating pods
 
   @Test func `slows down when its pods keep being rejected`() {
     let rows: [(failed: Int, age: Int64, wait: Int64?)] = [
@@ -237,7 +237,7 @@ import Testing
     #expect(reconciler.affectedKeys(old: nil, new: set(1), in: view) == [key])
   }
 
-  // MARK: - Surplus
+  // MARK: - Excess pods
 
   func victim(_ left: StoredObject, _ right: StoredObject) -> [String] {
     deleted(plan([set(1), left, right]))
@@ -262,7 +262,7 @@ import Testing
     }
     #expect(victim(cost("a", "5"), cost("b", "-5")) == ["b"])
     #expect(victim(cost("a", "5"), running("b")) == ["b"])
-    // Not a number as Kubernetes takes it: as if it were not there.
+    // A value that Kubernetes does not accept as a number is ignored.
     #expect(victim(cost("a", "-1"), cost("b", "+7")) == ["a"])
     #expect(victim(cost("a", "1"), cost("b", "07")) == ["b"])
     #expect(
@@ -340,7 +340,7 @@ import Testing
     #expect(.object(status) == ["replicas": 0, "terminatingReplicas": 0, "observedGeneration": 3])
   }
 
-  // MARK: - Histories
+  // MARK: - Randomized scenarios
 
   @Test(arguments: 1...20 as ClosedRange<UInt64>)
   func `however late its views, pods never exceed what was asked`(seed: UInt64) {
@@ -370,7 +370,7 @@ import Testing
       #expect(status?["availableReplicas"] == .number(replicas))
       #expect(status?["observedGeneration"]?.int64 == world.store[key]?.meta.generation)
     }
-    // Until its namespace is in the view, a pod is refused and tried again.
+    // Until its namespace is in the view, a pod is rejected and retried.
     #expect(world.rejections.allSatisfy { $0 == .notFound(.namespace, name: "a") })
   }
 
@@ -383,7 +383,7 @@ import Testing
     world.advanceTime(seconds: 3600)
     world.runUntilIdle()
     #expect(world.revision == revision)
-    // Per pod: made, bound, ready; and statuses that say so.
+    // Each pod is created, bound and marked ready, and the status is updated accordingly.
     #expect(revision <= 2 + 3 * 3 + 3 * 2 + 1)
   }
 }

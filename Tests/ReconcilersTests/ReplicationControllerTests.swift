@@ -5,7 +5,7 @@ import Testing
 
 @testable import Reconcilers
 
-/// The decisions are those of `The replicaset reconciler`, here for the other kind.
+/// The same decisions as in `The replicaset reconciler`, for ReplicationControllers.
 @Suite struct `A ReplicationController` {
   @Test(arguments: [false, true])
   func `adopts, makes, releases and deletes pods by its plain selector`(restarts: Bool) {

@@ -6,8 +6,8 @@ import Testing
 
 @testable import Reconcilers
 
-/// Rollouts from end to end: the deployment and replicaset reconcilers on one store, each with
-/// views that are late by their own pace, and what a Deployment promises checked at every revision.
+/// End-to-end rollouts: the deployment and replicaset reconcilers share one store, their views lag
+/// independently, and the Deployment's guarantees are checked at every revision.
 @Suite struct `Histories of rollouts` {
   let key = ObjectKey(.deployment, namespace: "a", name: "web")
 
@@ -53,7 +53,7 @@ import Testing
   }
 
   static let strategies: [(surge: JSONValue, unavailable: JSONValue, more: Int, less: Int)] = [
-    // Of 8 pods.
+    // The bounds are for 8 pods.
     ("25%", "25%", 2, 2), (1, 0, 1, 0), (0, 1, 0, 1), ("0%", "10%", 0, 1), ("100%", 0, 8, 0),
     (3, "50%", 3, 4),
   ]
@@ -76,7 +76,8 @@ import Testing
       #expect(active(view).count <= 8 + strategy.more, "revision \(revision)")
       #expect(available(view) >= 8 - strategy.less, "revision \(revision)")
     }
-    // Each begins before the one before it is through; the third goes back to the first.
+    // Each rollout starts before the previous one is complete. The third returns to the first
+    // template.
     for next in ["v1", "v2", "v0"] {
       image(&world, next)
       world.run(steps: 60)
@@ -88,7 +89,7 @@ import Testing
       active(world.store).allSatisfy {
         $0.json["spec"]?["containers"]?[0]?["image"]?.string == "v0"
       })
-    // A rollback finds its ReplicaSet again.
+    // A rollback reuses its ReplicaSet.
     #expect(Set(world.store.objects(.replicaSet).map(\.meta.name)).count <= 3)
     let revision = world.store[key]?.meta.annotations["deployment.kubernetes.io/revision"]
     #expect(
@@ -110,7 +111,7 @@ import Testing
       switch random.below(4) {
       case 0:
         replicas = Int64(random.below(15))
-        // What was there before the user's edit may still be there after it.
+        // Pods from before the user's edit may still exist after it.
         most = max(most, replicas)
         world.edit(key, ["spec", "replicas"], .number(replicas))
       case 1: image(&world, "v\(random.below(3))")

@@ -6,15 +6,15 @@ import Testing
 
 @testable import Reconcilers
 
-/// A Deployment of three pods that read a ConfigMap and a Secret. A pod never gets ready if its
-/// image, colour or password is among `broken`.
+/// A Deployment of three pods that read a ConfigMap and a Secret. A pod never becomes ready if its
+/// image, color or password is in `broken`.
 private struct ConfiguredDeployment {
   var world: World
   var broken: Set<String> = ["bad"]
   static let web = ObjectKey(.deployment, namespace: "a", name: "web")
   static let paint = ObjectKey(.configMap, namespace: "a", name: "paint")
 
-  /// With an even seed the reconcilers start anew after every write.
+  /// With an even seed, the reconcilers restart after every write.
   init(_ seed: UInt64, options: [String], strategy: JSONValue = [:]) {
     world = World([DeploymentReconciler(), ReplicaSetReconciler()], seed: seed)
     world.restartsAfterEachWrite = seed % 2 == 0
@@ -55,7 +55,7 @@ private struct ConfiguredDeployment {
 
   mutating func set(colour: JSONValue) { world.edit(Self.paint, ["data", "key"], colour) }
 
-  /// Lets time pass and all come to rest, and counts the pods by what they run and read.
+  /// Advances the clock, runs until idle, and counts the pods by their image and configuration.
   mutating func pods(after seconds: Int64 = 0) -> [String: Int] {
     world.advanceTime(seconds: seconds)
     world.runUntilIdle(nodes: false)

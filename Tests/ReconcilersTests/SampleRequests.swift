@@ -2,7 +2,7 @@ import Base
 import JSON
 import ObjectRules
 
-/// Each was made by `openssl req -new -newkey ed25519` with the arguments above it.
+/// Sample CSRs, each created by `openssl req -new -newkey ed25519` with the arguments above it.
 enum SampleRequests {
   /// `-subj /DC=example/O=dev+O=ops/OU=x/CN=first/CN=ada`
   static let user = """
@@ -101,7 +101,7 @@ enum SampleRequests {
     -----END CERTIFICATE REQUEST-----
     """
 
-  /// Makes the CertificateSigningRequest `r`, as node n1 would send it.
+  /// Returns the CertificateSigningRequest `r`, as node n1 would send it.
   static func object(_ pem: String, _ signer: SigningRequest.Signer) -> JSONValue {
     [
       "apiVersion": "certificates.k8s.io/v1", "kind": "CertificateSigningRequest",

@@ -6,9 +6,9 @@ import Testing
 
 @testable import Reconcilers
 
-/// The index only saves work, so whatever it leads to must be what a fresh look would.
+/// The index is only an optimization, so its results must equal those of a newly built one.
 @Suite struct `The scheduler's index` {
-  /// Makes random nodes and pods of few names, so that they often replace each other.
+  /// Creates random nodes and pods with few distinct names, so that they often replace each other.
   private struct Churn {
     var scenario: NodeScenario
     var random: PRNG
@@ -67,7 +67,7 @@ import Testing
     }
   }
 
-  /// Describes a snapshot by the nodes' names, since their places depend on its history.
+  /// Describes a snapshot by node name, since node indexes depend on its history.
   private func summary(_ snapshot: SchedulerSnapshot) -> Set<AnyHashable> {
     func named(_ counts: [Int: Int64]) -> [String: Int64] {
       Dictionary(uniqueKeysWithValues: counts.map { (snapshot.nodes[$0].name, $1) })

@@ -9,7 +9,7 @@ import Testing
 @Suite struct `Where pods go` {
   private let scheduler = Scheduler()
 
-  /// The node that the pod `p` is bound to, or what it is told.
+  /// Returns the node that the pod `p` is bound to, or its unschedulable message.
   private func outcome(_ nodes: [JSONValue], _ pods: [JSONValue]) -> String {
     var scenario = NodeScenario([scheduler])
     for json in nodes + pods { scenario.put(json) }
@@ -107,7 +107,7 @@ import Testing
     #expect(Set((1...5).map(nodes)).count > 1)
   }
 
-  // MARK: - Filters, in Kubernetes' words
+  // MARK: - Filters, with Kubernetes' messages
 
   @Test func `each reason is counted, and they are sorted as texts`() {
     let tainted: JSONValue = ["taints": [["key": "a", "value": "b", "effect": "NoSchedule"]]]
@@ -280,8 +280,8 @@ import Testing
     PodRequirements(.init(value: spec))
   }
 
-  /// Kubernetes' documentation of sidecars: the higher of the highest init request and the sum of
-  /// what runs on, plus overhead.
+  /// Kubernetes' documentation of sidecars: the greater of the highest init request and the sum of
+  /// the long-running containers, plus overhead.
   @Test func `init containers, sidecars and overhead are summed as Kubernetes does`() {
     func container(_ cpu: String, always: Bool = false) -> JSONValue {
       var object = JSONObject()
@@ -291,7 +291,7 @@ import Testing
     }
     let containers: JSONValue = .array([container("200m"), container("300m")])
     #expect(requirements(["containers": containers]).requests.cpuMilli == 500)
-    // One after the other: only the largest counts, and only above the sum.
+    // Init containers run sequentially, so only the largest counts, and only if it exceeds the sum.
     #expect(
       requirements([
         "containers": containers, "initContainers": [container("400m"), container("100m")],
@@ -300,7 +300,7 @@ import Testing
     #expect(
       requirements(["containers": containers, "initContainers": [container("900m")]])
         .requests.cpuMilli == 900)
-    // A sidecar runs beside the containers, and beside the init containers after it.
+    // A sidecar runs alongside the containers and the init containers after it.
     #expect(
       requirements([
         "containers": containers,
@@ -337,7 +337,7 @@ import Testing
   }
 
   @Test func `processor and memory are taken to like shares`() {
-    // Both are as full on the whole: a pod that asks for processor alone evens out the second one.
+    // Both nodes are equally full overall. A pod that requests only CPU balances the second one.
     let one = podObject("q1", node: "n1", requests: ["cpu": "2", "memory": "0"])
     let two = podObject("q2", node: "n2", requests: ["cpu": "0", "memory": "4Gi"])
     let pod = podObject("p", requests: ["cpu": "1", "memory": "0"])
@@ -383,7 +383,7 @@ import Testing
     #expect(outcome([nodeObject("n1"), nodeObject("n2", labels: ssd, spec: avoid)], [pod]) == "n1")
   }
 
-  // MARK: - Why a pod waits
+  // MARK: - Unschedulable pods
 
   private static let annotation = "keelson.dev/scheduling-verdicts"
 
@@ -425,7 +425,7 @@ import Testing
     #expect(
       scenario.pod("p")?.condition("PodScheduled")?["message"]
         == "0/2 nodes are available: 2 Insufficient cpu.")
-    // Only a new reason is an event, and a new count is none.
+    // Only a new reason causes an Event, not a new count.
     #expect(scenario.events == [])
     scenario.advance(.seconds(10))
     scenario.put(nodeObject("n2", cpu: "1", spec: ["unschedulable": true]))

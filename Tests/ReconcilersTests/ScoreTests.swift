@@ -5,9 +5,9 @@ import Testing
 
 @testable import Reconcilers
 
-/// The values are worked out by hand from Kubernetes' pages "Scheduler Configuration", "Resource
+/// The values are calculated by hand from Kubernetes' pages "Scheduler Configuration", "Resource
 /// Bin Packing", "Assigning Pods to Nodes" and "Pod Topology Spread Constraints". They are in
-/// hundredths of its points.
+/// hundredths of a Kubernetes point.
 @Suite struct `The scheduler's scores` {
   /// Returns the scores of the pod `p`, in the order of the nodes' names.
   private func scores(
@@ -132,7 +132,7 @@ import Testing
     ]
     let pod = podObject("p", spec: ["topologySpreadConstraints": [constraint]])
     let others = pods(3, "web", on: "a") + pods(1, "web", on: "b") + [nodeObject("none")]
-    // A pod weighs ln(3 + 2), which makes 5, 2 and 0 of 5.
+    // A pod weighs ln(3 + 2), which gives 5, 2 and 0 of 5.
     #expect(
       try scores(.podTopologySpread, zoned("a", "b", "c") + others + [pod]) == [0, 6000, 10_000, 0])
   }
@@ -141,7 +141,7 @@ import Testing
     let objects =
       [nodeObject("n1"), nodeObject("n2"), podObject("p", meta: ["labels": ["app": "web"]])]
       + pods(2, "web", on: "n1")
-    // 2 ln(2 + 2) + 2 makes 5, and the empty node has 2: (5 + 2 - 5) / 5 and (5 + 2 - 2) / 5.
+    // 2 ln(2 + 2) + 2 gives 5, and the empty node has 2: (5 + 2 - 5) / 5 and (5 + 2 - 2) / 5.
     #expect(try scores(.podTopologySpread, objects) == [4000, 10_000])
   }
 
@@ -158,7 +158,8 @@ import Testing
 
   // MARK: - Packing
 
-  /// Takes the pods from the largest down, each to the first node with room.
+  /// Returns the nodes that first-fit-decreasing needs: pods by decreasing size, each on the first
+  /// node that fits.
   private func nodesOfFirstFitDecreasing(
     _ pods: [(cpu: Int, memory: Int)], size: (Int, Int) -> Int
   ) -> Int {
@@ -190,7 +191,7 @@ import Testing
     let byNode = Dictionary(grouping: pods.indices) { scenario.pod("p\($0)")?.pod?.node ?? "" }
     #expect(byNode[""] == nil)
     #expect(byNode.count <= nodesOfFirstFitDecreasing(pods) { cpu, memory in 100 * cpu + memory })
-    // In the scheduler's own order, first fit is now and then one node better, and as often worse.
+    // In the scheduler's own order, first fit is sometimes one node better, and as often worse.
     #expect(byNode.count <= nodesOfFirstFitDecreasing(pods, size: +) + 1)
     for numbers in byNode.values {
       #expect(numbers.reduce(0) { $0 + pods[$1].cpu } <= 80)

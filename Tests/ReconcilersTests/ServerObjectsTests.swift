@@ -7,7 +7,7 @@ import Testing
 
 @testable import Reconcilers
 
-/// What kube-apiserver makes at its start, and what puts it back.
+/// The objects that kube-apiserver creates at startup, and the reconcilers that restore them.
 @Suite struct `Objects of the API server's own` {
   private func world(_ reconcilers: any Reconciler...) -> World {
     var world = World([NamespaceReconciler(kinds: [.namespace])] + reconcilers)
@@ -132,7 +132,7 @@ import Testing
     ])
     world.runUntilIdle()
     let key = ObjectKey(.ipAddress, name: "10.96.0.9")
-    // As a kube-apiserver 1.33 shows the one of its own Service.
+    // This is how kube-apiserver 1.33 shows the IPAddress of its own Service.
     #expect(
       try FreshCluster.normalized(#require(world.store[key])) == [
         "apiVersion": "networking.k8s.io/v1", "kind": "IPAddress",
@@ -175,7 +175,7 @@ import Testing
     let servers = [6443, 6444].map { APIServerInfo.Endpoint(address: "127.0.0.1", port: $0) }
     var world = world(KubernetesServiceReconciler(endpoints: servers))
     let key = ObjectKey(.endpoints, namespace: "default", name: "kubernetes")
-    // A loopback address means a host only once a node is known to be there.
+    // A loopback address is only published once a node with that address exists.
     #expect(world.store[key] == nil)
     world.create(["apiVersion": "v1", "kind": "Node", "metadata": ["name": "n1"]])
     world.edit(
@@ -235,7 +235,7 @@ import Testing
     world.runUntilIdle()
     #expect(
       world.store[key]?.json["data"] == ["client-ca-file": "THEIRS\nOURS\n", "more": "1"])
-    // Each certificate begins a line.
+    // Each certificate starts on a new line.
     world.edit(key, ["data"], ["client-ca-file": "THEIRS"])
     world.runUntilIdle()
     #expect(world.store[key]?.json["data"] == ["client-ca-file": "THEIRS\nOURS\n"])

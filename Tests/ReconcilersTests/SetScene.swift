@@ -5,12 +5,12 @@ import ReconcilerKit
 
 @testable import Reconcilers
 
-/// A StatefulSet or DaemonSet named `s` at one moment, for tables of decisions.
+/// A snapshot of a StatefulSet or DaemonSet named `s`, for table-driven tests.
 ///
-/// Its revisions are `a` (rolled out), `b` (abandoned) and `c` (the present template). A pod is
+/// Its revisions are `a` (rolled out), `b` (abandoned) and `c` (the current template). A pod is
 /// written as three characters: its ordinal or node, its revision, and its state:
 ///
-///     +  ready for a minute    -  ready no longer    x  failed
+///     +  ready for a minute    -  no longer ready    x  failed
 ///     !  ready just now        ?  never ready        ~  being deleted
 struct SetScene {
   static let now = WallTime(milliseconds: 1_790_000_000_000)
@@ -102,7 +102,7 @@ struct SetScene {
     return controller.plan(for: set, in: view, context: &context)
   }
 
-  /// The pods that the plan makes and deletes, such as `+0c -1a`.
+  /// The pods that the plan creates and deletes, such as `+0c -1a`.
   var podChanges: String {
     func token(_ pod: StoredObject) -> String {
       let slot = pod.pod?.requirements.pinnedNode ?? pod.meta.labels["apps.kubernetes.io/pod-index"]

@@ -7,8 +7,8 @@ import Testing
 
 /// A StatefulSet or DaemonSet named `s` in a `World` of three nodes.
 ///
-/// With seed 0 the controller is stopped after every single write, and plans anew from the store.
-/// With seed 1 it follows the store through lagging views. Both must come to the same end.
+/// With seed 0, the controller is restarted after every write, and plans again from the store. With
+/// seed 1, it watches the store through stale views. Both must converge to the same state.
 struct SetWorld {
   static let seeds: Range<UInt64> = 0..<2
 

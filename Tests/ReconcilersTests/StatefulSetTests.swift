@@ -11,7 +11,8 @@ import Testing
   private let controller = StatefulSetReconciler()
   private let parallel: JSONValue = ["podManagementPolicy": "Parallel"]
 
-  /// Each row has the pods of a set of three and the moves that follow, as `SetScene` writes them.
+  /// Each row maps the pods of a set with three replicas to the expected pod changes, in the
+  /// notation of `SetScene`.
   private func expect(_ spec: JSONValue, _ rows: KeyValuePairs<String, String>) {
     for (pods, expectedChanges) in rows {
       let found = SetScene(controller, spec: spec.setting(["replicas"], 3), pods: pods).podChanges

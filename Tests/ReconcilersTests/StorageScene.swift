@@ -5,7 +5,7 @@ import ReconcilerKit
 
 @testable import Reconcilers
 
-/// A world with two nodes, the scheduler and the reconcilers of storage.
+/// A simulated cluster with two nodes, the scheduler and the storage reconcilers.
 struct StorageScene {
   static let reconcilers: [any Reconciler] = [
     Scheduler(), LocalClassReconciler(), VolumeBinder(), LocalProvisioner(), EphemeralClaims(),
@@ -13,11 +13,11 @@ struct StorageScene {
   ]
 
   var world: World
-  /// The sizes of the volumes that the nodes have, by their orders' keys.
+  /// The sizes of the volumes on the nodes, by the key of the desired volume entry.
   private(set) var disks: [StoreKey: Int64] = [:]
-  /// The nodes answer this to every order, and do nothing.
+  /// If set, nodes report this outcome for every desired volume and do not change their disks.
   var forcedOutcome: VolumeOutcome?
-  /// The nodes that do not respond to orders.
+  /// The nodes that ignore their desired volume entries.
   var unresponsiveNodes: Set<String> = []
 
   init(seed: UInt64 = 1) {
@@ -33,7 +33,7 @@ struct StorageScene {
     runUntilIdle()
   }
 
-  // MARK: - Acting
+  // MARK: - Actions
 
   mutating func create(_ objects: [JSONValue]) {
     for object in objects { world.create(object) }
@@ -50,7 +50,7 @@ struct StorageScene {
     runUntilIdle()
   }
 
-  /// Writes a node's report, with this member `storage`.
+  /// Writes a node's status report with the given `storage` field.
   mutating func report(_ node: String, storage: JSONValue = [:]) {
     let key = StoreKey.actualNode(node)
     let report = JSONObject([.init(name: "storage", value: storage)])
@@ -81,7 +81,7 @@ struct StorageScene {
     world.apply(Step([.put(key, report, from: world.store[key])]))
   }
 
-  // MARK: - Looking
+  // MARK: - Queries
 
   func object(_ kind: Kind, _ name: String) -> StoredObject? { world.store[Self.key(kind, name)] }
 
@@ -93,13 +93,13 @@ struct StorageScene {
     world.store.objects(.persistentVolume).compactMap(PersistentVolume.init)
   }
 
-  /// Returns the pod's node, or else why it has none.
+  /// Returns the pod's node, or the reason why the pod is not scheduled.
   func placement(of name: String = "p") -> String? {
     let pod = object(.pod, name)
     return pod?.condition("PodScheduled")?["message"]?.string ?? pod?.pod?.node
   }
 
-  /// Counts the events of this reason whose messages have these words.
+  /// Counts the events that have the given reason and whose message contains the given text.
   func eventCount(_ reason: String, _ substring: String = " ") -> Int {
     world.store.objects(.event).count {
       $0.json["reason"]?.string == reason && $0.json["message"]?.string?.contains(substring) == true
@@ -119,7 +119,7 @@ struct StorageScene {
     return manifest(.persistentVolumeClaim, name, ["spec": merged(defaults, spec)])
   }
 
-  /// The volume is of the class `manual`, and has its name as the label `disk`.
+  /// Returns a volume of the class `manual` whose `disk` label is its name.
   static func volume(_ name: String, _ size: JSONValue = "1Gi", _ spec: JSONValue = [:])
     -> JSONValue
   {
@@ -148,7 +148,7 @@ struct StorageScene {
       .setting(["spec", "nodeSelector"], node.map { ["kubernetes.io/hostname": .string($0)] })
   }
 
-  /// The pod's claim is to be `<name>-v`.
+  /// Returns a pod with an ephemeral volume, whose claim will be named `<name>-v`.
   static func podWithEphemeralVolume(_ name: String) -> JSONValue {
     let template: JSONValue = ["spec": claim()["spec"] ?? .null]
     return podObject(

@@ -5,10 +5,11 @@ import ReconcilerKit
 
 @testable import Reconcilers
 
-/// A cluster with two nodes of four processors, whose reconcilers run, for asking why.
+/// A simulated cluster with two 4-CPU nodes and running reconcilers, for testing `keelson why`.
 struct WhyScene {
   var world: World
-  /// Tests take reconcilers out of this, and then settle no more.
+  /// The reconcilers that have a leader. A test that removes one must not run the reconcilers
+  /// afterwards.
   var elected: Set<String>
 
   init() {
@@ -29,7 +30,7 @@ struct WhyScene {
     }
   }
 
-  /// Creates objects, and lets every pod that gets a node become ready.
+  /// Creates the objects, runs the reconcilers and marks every scheduled pod as ready.
   mutating func run(_ objects: JSONValue...) {
     for object in objects { world.create(object) }
     runUntilIdle()
@@ -39,13 +40,14 @@ struct WhyScene {
     runUntilIdle()
   }
 
-  /// A reconciler whose pods are refused tries for ever, so this gives up after some refusals.
+  /// Runs the reconcilers until they are idle. Stops after 30 rejections, because a reconciler
+  /// retries rejected pods indefinitely.
   private mutating func runUntilIdle() {
     let rejectionsMax = world.rejections.count + 30
     while world.rejections.count < rejectionsMax, world.stepReconcilers() {}
   }
 
-  /// Lets a pod's node report its container `c`, which is not ready.
+  /// Sets the pod's phase and the status of its container `c`, which is not ready.
   mutating func report(_ pod: String, phase: String, _ container: JSONValue) {
     let status: JSONValue = [
       "phase": .string(phase), "containerStatuses": [container.setting(["name"], "c")],
@@ -63,7 +65,7 @@ struct WhyScene {
 
   func why(_ kind: Kind, _ name: String) -> String { explain(kind, name).sentence }
 
-  /// The name of the pod that was made last.
+  /// The name of the most recently created pod.
   var newestPod: String {
     world.store.objects(.pod).max { $0.createRevision < $1.createRevision }?.meta.name ?? ""
   }

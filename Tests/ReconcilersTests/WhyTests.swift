@@ -30,7 +30,7 @@ import Testing
         \(Self.start) scheduler'.
         """)
     #expect(scene.why(.deployment, "old") == "deployment/old has 1 of 1 pod available.")
-    // Nobody is there to tell the Node, or the pod, that the heartbeat is gone.
+    // No controller is running to record the lost heartbeat on the Node or the pod.
     scene.world.apply(
       Step([.put(.actualNode(node), nodeReport().object ?? JSONObject(), from: nil)]))
     #expect(

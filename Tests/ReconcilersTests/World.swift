@@ -6,9 +6,9 @@ import Registry
 
 @testable import Reconcilers
 
-/// A store as a value with reconcilers around it, each of which sees it late: every collection
-/// comes to each reconciler's view at its own pace. Only what a reconciler wrote itself it has seen
-/// before it plans that key again, as `Component` promises.
+/// A simulated cluster: an in-memory store and reconcilers with stale views. Each collection
+/// reaches each reconciler's view with its own delay. As `Component` guarantees, a reconciler sees
+/// its own writes before it reconciles the same key again.
 struct World {
   private(set) var store = ClusterView()
   private(set) var revision: Int64 = 0
@@ -19,13 +19,14 @@ struct World {
   private var log: [Collection: [Change]] = [:]
   private var random: PRNG
   private let registry = ObjectRegistry(writer: "test")
-  /// The metrics API answers every question with this.
+  /// The response of the metrics API to every request.
   var usage = UsageResponse.Outcome.measured([])
-  /// Runs an errand. Nil kills the reconciler before it hears of the outcome.
+  /// Handles an external call. Returning nil restarts the reconciler before it receives the
+  /// outcome.
   var handleExternalCall: (ExternalCall, WallTime) -> ExternalCall.Outcome? = { _, _ in nil }
-  /// Asked after every revision.
+  /// Checks invariants after every revision.
   var check: (ClusterView, Int64) -> Void = { _, _ in }
-  /// A reconciler is stopped after each write, and a new one lists the store.
+  /// Whether a reconciler is restarted after each write, and then lists the store again.
   var restartsAfterEachWrite = false
 
   struct Change {
@@ -38,10 +39,10 @@ struct World {
     let reconciler: any Reconciler
     let collections: [Collection]
     var view = ClusterView()
-    /// How many changes of each collection it has seen.
+    /// The number of changes delivered to the view, by collection.
     var deliveredCount: [Collection: Int] = [:]
     var queue: [WorkKey] = [.everything]
-    /// The revisions that it must see before it plans a key again.
+    /// The revisions that the view must reach before a key is reconciled again.
     var awaitedRevisions: [WorkKey: [Collection: Int64]] = [:]
     var timers: [(due: WallTime, key: WorkKey)] = []
     var memories: [WorkKey: any Sendable] = [:]
@@ -61,7 +62,7 @@ struct World {
     }
   }
 
-  // MARK: - What users and nodes do
+  // MARK: - User and node actions
 
   mutating func create(_ json: JSONValue) {
     let object = StoredObject.of(json)
@@ -84,7 +85,7 @@ struct World {
     apply(Step([.delete(old, options)]))
   }
 
-  /// A step that must be accepted.
+  /// Commits a step. Traps if the step is rejected.
   mutating func apply(_ step: Step) {
     do throws(Rejection) {
       var context = PlanContext(now: now, random: random.fork())
@@ -95,8 +96,8 @@ struct World {
     }
   }
 
-  /// Every pod that is bound nowhere goes to a node; every one on a node runs; every one on its way
-  /// out is gone. One pod at most.
+  /// Advances at most one pod: binds an unscheduled pod, starts a pending pod or removes a
+  /// terminating pod. Returns whether a pod changed.
   mutating func stepNodes(_ nodes: Int = 3) -> Bool {
     let pods = store.objects(.pod)
     guard !pods.isEmpty else { return false }
@@ -141,7 +142,8 @@ struct World {
     }
   }
 
-  /// The next change of a collection comes to an actor's view; false when it has them all.
+  /// Delivers the next change of a collection to a reconciler's view. Returns false if the view is
+  /// up to date.
   private mutating func deliver(_ collection: Collection, to index: Int) -> Bool {
     let deliveredCount = actors[index].deliveredCount[collection] ?? 0
     guard let changes = log[collection], deliveredCount < changes.count else { return false }
@@ -172,8 +174,8 @@ struct World {
 
   // MARK: - Reconcilers
 
-  /// One thing happens: a change comes to a view, or a key is planned and its plan carried out.
-  /// False when nothing is left to do.
+  /// Delivers one change to a view, or reconciles one key and executes its plan. Returns false if
+  /// nothing is left to do.
   mutating func stepReconcilers() -> Bool {
     guard !actors.isEmpty else { return false }
     let start = random.below(actors.count)
@@ -181,7 +183,7 @@ struct World {
       let index = (start + offset) % actors.count
       let collections = actors[index].collections
       let first = random.below(collections.count)
-      // Views are behind most of the time, and never for ever.
+      // Views lag most of the time, but always catch up eventually.
       if actors[index].queue.isEmpty || random.chance(Ratio(2, in: 3)) {
         for shift in 0..<collections.count
         where deliver(collections[(first + shift) % collections.count], to: index) {
@@ -263,7 +265,7 @@ struct World {
     actors[index] = actor
   }
 
-  /// A view lacks nothing up to a revision when the next change that it waits for is above it.
+  /// Returns the revision up to which the reconciler's view has received every change.
   private func syncedRevision(of index: Int) -> Int64 {
     var syncedRevision = revision
     for collection in actors[index].collections {
@@ -304,7 +306,7 @@ struct World {
     }
   }
 
-  /// The revision of the Txn; nil when a compare fails.
+  /// Applies the transaction and returns its revision, or nil if a precondition fails.
   private mutating func send(_ transaction: ObjectTransaction) -> Int64? {
     do throws(ClusterView.CompareFailure) {
       try store.apply(transaction, at: revision + 1)
@@ -320,7 +322,7 @@ struct World {
     return revision
   }
 
-  /// Until the reconcilers and the nodes have nothing left to do.
+  /// Runs until the reconcilers and the nodes have nothing left to do.
   mutating func runUntilIdle(nodes: Bool = true, stepsMax: Int = 200_000) {
     for _ in 0..<stepsMax {
       if nodes, random.chance(Ratio(1, in: 4)), stepNodes() { continue }
@@ -331,7 +333,7 @@ struct World {
     preconditionFailure("no end after \(stepsMax) steps")
   }
 
-  /// Some of what is left to do.
+  /// Runs at most the given number of steps.
   mutating func run(steps: Int) {
     for _ in 0..<steps {
       if random.chance(Ratio(1, in: 4)), stepNodes() { continue }

@@ -39,8 +39,8 @@ import Testing
     #expect(rejected > 100 && matched > 1000)
   }
 
-  /// The answers are those of the examples of Go's `regexp.FindAllString`, and of its rule for
-  /// empty ones.
+  /// The expected results come from the examples of Go's `regexp.FindAllString` and its rule for
+  /// empty matches.
   @Test func `finds all matches as Go does`() throws {
     #expect(try allMatches("a.", in: "paranormal") == ["ar", "an", "al"])
     #expect(try allMatches("a.", in: "paranormal", limit: 2) == ["ar", "an"])
@@ -70,7 +70,7 @@ import Testing
     #expect(try Pattern("^\\x{FFFD}..a$").matches(in: Bytes([0xFF, 0xE2, 0x82, 0x61])))
   }
 
-  /// A search that backtracks would not end within the lifetime of the machine.
+  /// A backtracking search would take exponential time on these patterns.
   @Test(arguments: ["(a*)*b", "(a|a)+b", "(a|aa)+$b", "^(a?){100}a{100}b", "(.*){20}b"])
   func `that is hostile ends on a long text`(pattern: String) throws {
     #expect(try !Pattern(pattern).matches(in: Bytes([UInt8](repeating: 0x61, count: 100_000))))

@@ -6,7 +6,7 @@ import Testing
 @testable import ObjectRules
 @testable import ReconcilerKit
 
-/// Go's netutils.ParseIPSloppy, and what apimachinery's util/validation/ip.go of 1.33 adds.
+/// Expected behavior: Go's netutils.ParseIPSloppy and util/validation/ip.go of apimachinery 1.33.
 @Suite struct `Addresses` {
   private static let invalidIPMessage =
     "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)"

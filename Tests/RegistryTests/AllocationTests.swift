@@ -34,7 +34,7 @@ import Testing
     let owner = try #require(cluster.view[.allocation(.clusterAddress, name: address)])
     #expect(owner.json["name"] == "s" && owner.json["uid"]?.string == created.meta.uid)
     let removal = try cluster.commit(.delete(created, DeleteOptions()))
-    // The Service, its address, its port and its Endpoints go in one Txn.
+    // The Service, its address, its port and its Endpoints are deleted in one Txn.
     #expect(removal.writes.count == 4 && allocations(cluster).isEmpty)
   }
 
@@ -49,7 +49,7 @@ import Testing
     #expect(allocations(cluster).isEmpty && cluster.current(created) == nil)
   }
 
-  /// What the stored Services say that they hold.
+  /// Returns the allocations that the stored Services specify.
   private func expectedAllocations(_ cluster: ClusterHistory) -> [String] {
     var names: [String] = []
     for service in cluster.view.objects(.service) where service.at("spec.type") != "ExternalName" {
@@ -151,7 +151,7 @@ import Testing
     var cluster = ClusterHistory()
     cluster.registry.serviceRanges = ServiceRanges(
       network: "10.96.0.0/27", nodePorts: 30000...30003)
-    // 30 addresses, of which the first is the API server's and the tenth the name server's.
+    // The range has 30 addresses. The first is reserved for the API server and the tenth for DNS.
     for number in 0..<28 { _ = try cluster.create(.service, service("s\(number)")) }
     let addresses = Set(cluster.view.objects(.service).compactMap { $0.at("spec.clusterIP") })
     #expect(addresses.count == 28 && addresses.isDisjoint(with: ["10.96.0.1", "10.96.0.10"]))
@@ -180,7 +180,7 @@ import Testing
     }
   }
 
-  /// Helm charts write `clusterIP: ""`, and apply merges it with the `clusterIPs` that were given.
+  /// Helm charts write `clusterIP: ""`, and apply merges it with the allocated `clusterIPs`.
   @Test func `an empty address leaves the one that the service has`() throws {
     var cluster = ClusterHistory()
     let created = try cluster.create(.service, service())
@@ -244,7 +244,7 @@ import Testing
     let created = try cluster.create(
       .service, service("s", [("type", "NodePort"), ("ports", both)]))
     #expect(created.at("spec.ports.0.nodePort") == created.at("spec.ports.1.nodePort"))
-    // Written again without them, both keep theirs.
+    // An update that omits the node ports keeps both.
     let again = service("s", [("type", "NodePort"), ("ports", both)]).members
     #expect(try cluster.commit(.update(from: created, to: again)).writes.isEmpty)
     let one: JSONValue = [

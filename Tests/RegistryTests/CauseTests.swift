@@ -4,8 +4,8 @@ import Objects
 import ReconcilerKit
 import Testing
 
-/// Causes of kube-apiserver 1.33 for objects that are wrong in one place or in several, all at
-/// once.
+/// Expected behavior: the status causes that kube-apiserver 1.33 returns for objects with one or
+/// more invalid fields.
 @Suite struct `Causes` {
   private func causes(_ kind: Kind, _ json: JSONValue) -> [String] {
     let cluster = ClusterHistory()

@@ -5,7 +5,7 @@ import ReconcilerKit
 import Testing
 
 @Suite struct `A view of the cluster` {
-  /// What a view must answer, looked up the slow way.
+  /// A simple reference implementation of the view's queries.
   private struct Model {
     var objects: [Bytes: StoredObject] = [:]
 

@@ -27,12 +27,12 @@ import Testing
     #expect(marked.at("metadata.deletionTimestamp") == "2023-11-14T22:13:50Z")
     #expect(marked.meta.deletionGraceSeconds == 30)
     #expect(marked.meta.generation == 2)
-    // Again without a word about the grace: nothing changes.
+    // A second delete without a grace period changes nothing.
     #expect(try cluster.commit(.delete(marked, DeleteOptions())).writes.isEmpty)
-    // A longer grace comes too late.
+    // A longer grace period is ignored.
     #expect(
       try cluster.commit(.delete(marked, DeleteOptions(gracePeriodSeconds: 60))).writes.isEmpty)
-    // A shorter one wins.
+    // A shorter grace period takes effect.
     try cluster.commit(.delete(marked, DeleteOptions(gracePeriodSeconds: 5)))
     let sooner = try #require(cluster.current(pod))
     #expect(sooner.at("metadata.deletionTimestamp") == "2023-11-14T22:13:25Z")
@@ -90,7 +90,7 @@ import Testing
     let held = try #require(cluster.current(pod))
     #expect(held.meta.finalizers == finalizers)
     #expect(held.meta.isBeingDeleted)
-    // Another DELETE that says nothing about it changes nothing.
+    // A second DELETE without a propagation policy changes nothing.
     #expect(try cluster.commit(.delete(held, DeleteOptions())).writes.isEmpty)
     try cluster.commit(.delete(held, DeleteOptions(propagation: .background)))
     #expect(cluster.current(pod) == nil)

@@ -4,7 +4,7 @@ import Objects
 import ReconcilerKit
 import Testing
 
-/// A client that reads an object into Go's types and writes it back has changed nothing.
+/// Decoding an object into Go's types and writing it back must not count as a change.
 @Suite struct `Updates that say nothing` {
   private static let deployment: JSONValue = [
     "metadata": ["name": "web", "namespace": "default"],
@@ -31,7 +31,7 @@ import Testing
     let created = try cluster.create(.deployment, Self.deployment)
     let same = try cluster.commit(.update(from: created, to: created.with(path, value)))
     #expect(same.writes.isEmpty)
-    // With another change beside it the field is still not kept.
+    // The empty field is also dropped when another field changes.
     let scaled = JSONValue.object(created.with(path, value)).with("spec.replicas", 3)
     try cluster.commit(.update(from: created, to: members(scaled)))
     let after = try #require(cluster.current(created))

@@ -3,9 +3,8 @@ import Objects
 import ReconcilerKit
 import Testing
 
-/// What Kubernetes' documentation of Jobs asks of policies and indexes (concepts/workloads/
-/// controllers/job: "Pod failure policy", "Success policy", "Backoff limit per index"; the API
-/// reference of JobSpec).
+/// Expected behavior: Kubernetes' documentation of Jobs (concepts/workloads/controllers/job: "Pod
+/// failure policy", "Success policy", "Backoff limit per index") and the API reference of JobSpec.
 @Suite struct `Job policies` {
   private static let job: JSONValue = [
     "metadata": ["name": "x", "namespace": "default"],
@@ -16,7 +15,7 @@ import Testing
     ],
   ]
 
-  /// A job with these members of its spec.
+  /// Returns a Job with the given spec fields.
   private static func job(_ spec: JSONValue) -> JSONObject {
     spec.members.members.reduce(job) { $0.with("spec.\($1.name)", $1.value) }.members
   }
@@ -214,7 +213,7 @@ import Testing
     }
   }
 
-  /// `…` stands for what Go prints of a struct.
+  /// In an expected message, `…` matches Go's formatting of a struct.
   private func expect(_ found: [String], _ expected: [String]) {
     #expect(found.count == expected.count, "\(found)")
     for (found, expected) in zip(found, expected) {

@@ -6,10 +6,9 @@ import ReconcilerKit
 import Registry
 import Testing
 
-/// Objects come from users and from the store: none of them may trap the registry, whatever it
-/// says.
+/// Objects come from users and from the store, and no content may crash the registry.
 @Suite struct `Nonsense` {
-  /// Values that a field may turn out to have.
+  /// The values that a mutation may give to a field.
   private static let values: [JSONValue] = [
     nil, true, 0, -1, 1, 70_000, JSONValue.number(JSONNumber(Int64.max)),
     JSONValue.number(JSONNumber(Int64.min)), JSONValue.number(JSONNumber(UInt64.max)), "", "a",
@@ -18,7 +17,7 @@ import Testing
     [], [nil], [[]], ["a", "a"], [["name": "a"]], [:], ["a": "b"], ["": nil], ["a": ["b": 1]],
   ]
 
-  /// The value with something in it replaced, removed or doubled.
+  /// Returns the value with one part replaced, removed or duplicated.
   private static func mutated(_ value: JSONValue, _ random: inout PRNG, depth: Int = 0) -> JSONValue
   {
     let goesDeeper = depth < 2 || random.chance(Ratio(8, in: 10))
@@ -37,7 +36,7 @@ import Testing
       if random.chance(Ratio(1, in: 4)) { elements.append(elements[position]) }
       return .array(elements)
     default:
-      // Most keep their type, or nothing but the check of types would be tried.
+      // Most mutations keep the type, or only the type check would be tested.
       let alike = values.filter { isAlike($0, value) }
       if !alike.isEmpty, random.chance(Ratio(4, in: 5)) { return alike[random.below(alike.count)] }
       return values[random.below(values.count)]
@@ -65,7 +64,7 @@ import Testing
     return try JSONValue(parsing: Bytes(Array(try Data(contentsOf: file))))
   }
 
-  /// Good objects of all kinds that are kept, which between them have many fields.
+  /// Returns valid objects of all stored kinds, which together cover many fields.
   private static func seedObjects() throws -> [(Kind, JSONValue)] {
     try (inputs.get()["rows"]?.array ?? []).compactMap { row in
       guard row["before"] == nil, let body = row["send"]?["body"] else { return nil }
@@ -88,7 +87,7 @@ import Testing
       if cluster.rejection(of: .create(kind, object)) != nil { continue }
       let stored = try cluster.create(kind, .object(object))
       accepted += 1
-      // What was accepted is accepted again as it is, and says nothing new.
+      // An accepted object is accepted again unchanged, without a write.
       #expect(try cluster.commit(.update(from: stored, to: stored.json)).writes.isEmpty)
       try cluster.commit(.delete(stored, DeleteOptions(gracePeriodSeconds: 0)))
     }

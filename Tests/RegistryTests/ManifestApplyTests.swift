@@ -12,7 +12,7 @@ private func read(_ text: String) throws -> [Manifest] {
   return reader.manifests
 }
 
-/// A cluster to which manifests are applied, on values.
+/// An in-memory cluster to which manifests are applied.
 private struct AppliedCluster {
   var history = ClusterHistory()
 
@@ -39,7 +39,7 @@ private struct AppliedCluster {
 private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 
 @Suite struct `Applying what people write` {
-  /// kubectl sends neither: seen with `kubectl apply -v=9`.
+  /// kubectl omits these nulls too, as `kubectl apply -v=9` shows.
   @Test func `nulls are as if nobody had written them, in maps too`() throws {
     var cluster = AppliedCluster()
     let manifest = """
@@ -68,7 +68,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     #expect(spec?["nodeSelector"] == nil)
     #expect(spec?["containers"]?[0]?["env"] == nil)
     #expect(try cluster.apply(manifest) == [.unchanged, .unchanged])
-    // A null takes away what another has set.
+    // A null removes a value that another client set.
     #expect(
       try cluster.apply(manifest.replacing("\ndata:", "\ndata: {k: v}")) == [
         .configured, .unchanged,
@@ -77,7 +77,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     #expect(try cluster.object(.configMap, "a")["data"] == nil)
   }
 
-  /// kubectl takes the ownership over first, too.
+  /// kubectl also migrates the ownership first.
   @Test func `what server-side apply finds of a client-side one goes with the manifest`() throws {
     var cluster = AppliedCluster()
     let manifest = """
@@ -93,7 +93,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     _ = try cluster.apply(manifest, serverSide)
     _ = try cluster.apply(manifest.replacing(", old: bye", ""), serverSide)
     #expect(try cluster.object(.configMap, "m")["data"] == ["hello": "world"])
-    // The copy of the manifest stays, for who goes back.
+    // The last-applied annotation remains, so that the user can return to client-side apply.
     let annotations = try cluster.object(.configMap, "m")["metadata"]?["annotations"]
     #expect(annotations?[lastApplied]?.string?.contains("old") == false)
   }
@@ -147,7 +147,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     #expect(try cluster.apply(manifest) == [.created])
     let meta = try cluster.object(.configMap, "a")["metadata"]
     #expect(meta?["resourceVersion"] == nil && meta?["uid"] != "0b2c")
-    // Now it is there, and the version says which state the user means.
+    // Now the object exists, so the resourceVersion is a precondition.
     #expect(throws: ManifestFailure.self) { _ = try cluster.apply(manifest) }
   }
 
@@ -237,7 +237,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
   }
 }
 
-/// A message names what the user can see in the file.
+/// Each message must refer to text that the user can see in the file.
 @Suite struct `Causes of problems in manifests` {
   private func problem(_ text: String) throws -> String {
     var reader = ManifestReader()
@@ -320,7 +320,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     }
   }
 
-  /// What stands nearby and does no harm is not blamed.
+  /// Harmless text near the error must not be reported as its cause.
   @Test func `a character or a template that is no cause is not named`() throws {
     let pod = "apiVersion: v1\nkind: Pod\nmetadata: {name: p}\nspec:\n  containers:\n"
     let cases: [(text: String, expected: String)] = [

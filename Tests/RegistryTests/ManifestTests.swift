@@ -19,7 +19,7 @@ private func context(_ seed: UInt64 = 1) -> PlanContext {
 
 private let applying = ManifestApply(registry: ObjectRegistry(writer: "test"))
 
-/// A cluster to which manifests are applied, on values.
+/// An in-memory cluster to which manifests are applied.
 private struct Cluster {
   var view = ClusterView()
   private var revision: Int64 = 10
@@ -244,7 +244,7 @@ private func deployment(
     var cluster = try Cluster()
     let second = "      - name: side\n        image: side:1\n"
     _ = try cluster.apply(deployment(extra: second))
-    // An autoscaler scales, a person annotates.
+    // An autoscaler scales the Deployment, and a user annotates it.
     let key = ObjectKey(.deployment, namespace: "default", name: "web")
     let old = try #require(cluster.view[key])
     var json = old.json
@@ -256,14 +256,14 @@ private func deployment(
     try cluster.commit(
       applying.registry.transaction(
         for: Step([.update(from: old, to: json)]), in: cluster.view, context: &random))
-    // The manifest says replicas again, and no longer the second container.
+    // The manifest sets replicas again, and drops the second container.
     #expect(try cluster.apply(deployment()) == [.configured])
     let merged = try cluster.deployment()
     #expect(merged["spec"]?["replicas"] == 3)
     #expect(merged["spec"]?["minReadySeconds"] == 4)
     let names = merged["spec"]?["template"]?["spec"]?["containers"]?.array?.map { $0["name"] }
     #expect(names == ["main"])
-    // Now it says nothing of replicas: the default comes back.
+    // The manifest now omits replicas, so the default applies again.
     #expect(try cluster.apply(deployment(replicas: "")) == [.configured])
     #expect(try cluster.deployment()["spec"]?["replicas"] == 1)
   }

@@ -3,8 +3,8 @@ import Objects
 import ReconcilerKit
 import Testing
 
-/// What the API reference of PodSecurityContext, SecurityContext, PodOS and ContainerResizePolicy
-/// asks of their fields.
+/// The validation that the API reference requires for PodSecurityContext, SecurityContext, PodOS
+/// and ContainerResizePolicy.
 @Suite struct `Pods and their host` {
   private func errors(_ path: String, _ value: JSONValue) -> [String] {
     let pod = podManifest.with(path, value)
@@ -104,7 +104,7 @@ import Testing
       ])
   }
 
-  /// pkg/apis/core/validation: what no pod may say.
+  /// The pod validation rules of pkg/apis/core/validation.
   @Test(arguments: [
     ("volumes", #"[{"name":"v","csi":{}}]"#, "volumes[0].csi.driver: Required value"),
     ("volumes", #"[{"name":"v","flexVolume":{}}]"#, "volumes[0].flexVolume.driver: Required value"),
@@ -152,7 +152,7 @@ import Testing
         "spec.securityContext.runAsUser: Forbidden: cannot be set for a windows pod") == true)
   }
 
-  /// KEP 3838: a queue narrows down where a pod may go before it lets it through.
+  /// KEP 3838: a queueing controller narrows a pod's placement before it removes the gate.
   @Test func `a pod behind a gate may be bound to fewer nodes, never to others`() throws {
     var cluster = ClusterHistory()
     let gated = podManifest.with("spec.schedulingGates", [["name": "a.example/q"]])
@@ -194,7 +194,7 @@ import Testing
     }
   }
 
-  /// Base 64 was once kept with its line breaks.
+  /// An older release stored base64 with its line breaks.
   @Test func `an immutable Secret of an older release can be labelled and let go`() throws {
     let key = ObjectKey(.secret, namespace: "default", name: "old")
     let json = try JSONValue(
@@ -210,7 +210,7 @@ import Testing
     #expect(cluster.current(old)?.at("metadata.labels.a") == "b")
   }
 
-  /// Rules that came later must not hold up who changes something else.
+  /// A newer rule must not block changes to other fields.
   @Test func `an old object that a new rule refuses can still be changed`() throws {
     let key = ObjectKey(.replicaSet, namespace: "default", name: "old")
     let json = try JSONValue(

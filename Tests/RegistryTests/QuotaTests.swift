@@ -6,7 +6,7 @@ import ReconcilerKit
 import Registry
 import Testing
 
-/// A namespace `v` with one quota, whose usage is as its controller counted it.
+/// Returns a cluster whose namespace `v` has one quota, with its usage already computed.
 private func limited(_ hard: JSONValue, scopes: [String] = []) throws -> ClusterHistory {
   var cluster = ClusterHistory(namespaces: ["default", "v"])
   try cluster.limit("q", hard, scopes: scopes)
@@ -24,7 +24,7 @@ extension ClusterHistory {
     try count(quota)
   }
 
-  /// What the reconciler of quotas does.
+  /// Recomputes a quota's usage, as the quota reconciler does.
   fileprivate mutating func count(_ quota: StoredObject) throws {
     let latest = try #require(current(quota))
     guard let counted = QuotaCount.recalculated(latest, in: view) else { return }
@@ -44,7 +44,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
   ]
 }
 
-/// Texts as kube-apiserver 1.33 answered (quota section of the recordings).
+/// The messages are those of kube-apiserver 1.33 (the quota section of the recordings).
 @Suite struct `Quotas in the registry` {
   @Test func `a container must say what is limited`() throws {
     let cluster = try limited(["requests.cpu": "1"])
@@ -78,7 +78,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
         + "used: pods=1,requests.cpu=1, limited: pods=1,requests.cpu=1")
   }
 
-  /// Two writers that saw the same quota cannot both take the last of it.
+  /// Two writers that read the same quota cannot both use its remainder.
   @Test func `a charge compares the quota`() throws {
     var cluster = try limited(["pods": "1"])
     var context = cluster.context
@@ -194,8 +194,8 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
         + "limited: pods=2")
   }
 
-  /// One pod is limited by both quotas, the other by the second alone: they still exclude each
-  /// other, before anybody counts.
+  /// One pod is limited by both quotas, and the other only by the second. They must still conflict
+  /// before any recount.
   @Test func `quotas that overlap in part are never exceeded`() throws {
     var cluster = ClusterHistory(namespaces: ["default", "v"])
     try cluster.limit("a", ["pods": "5"], scopes: ["Terminating"])

@@ -5,7 +5,7 @@ import ReconcilerKit
 import Registry
 import Testing
 
-/// A cluster as values: what the tests change by transactions, revision by revision.
+/// An in-memory cluster that tests change with transactions, one revision at a time.
 struct ClusterHistory {
   var view: ClusterView
   var revision: Int64 = 10
@@ -27,7 +27,7 @@ struct ClusterHistory {
     context = PlanContext(now: WallTime(milliseconds: 1_700_000_000_000), random: PRNG(seed: seed))
   }
 
-  /// Lowers and applies a step; gives the transaction.
+  /// Converts a step to a transaction, applies it and returns it.
   @discardableResult
   mutating func commit(_ step: Step) throws -> ObjectTransaction {
     let transaction = try registry.transaction(for: step, in: view, context: &context)
@@ -43,7 +43,7 @@ struct ClusterHistory {
     try commit(Step(intents))
   }
 
-  /// Creates an object and gives it as the store has it.
+  /// Creates an object and returns it as stored.
   mutating func create(_ kind: Kind, _ json: JSONValue) throws -> StoredObject {
     let transaction = try commit(.create(kind, json.members))
     let key = try #require(transaction.writes.first?.key)
@@ -52,7 +52,7 @@ struct ClusterHistory {
 
   func current(_ object: StoredObject) -> StoredObject? { view[object.key] }
 
-  /// What the registry says to a step; nil where it accepts it.
+  /// Returns the registry's rejection of a step, or nil if it is accepted.
   func rejection(of intents: Intent...) -> Rejection? {
     var context = context
     do {
@@ -67,15 +67,15 @@ struct ClusterHistory {
 func members(_ value: JSONValue) -> JSONObject { value.members }
 
 extension JSONValue {
-  /// The members of an object; none for another value.
+  /// The members of an object, or none for any other value.
   var members: JSONObject { object ?? JSONObject() }
 
-  /// Text as the tests write it.
+  /// Parses JSON text.
   init(_ text: String) throws {
     try self.init(parsing: Bytes(text))
   }
 
-  /// The value with one field changed: `path` is names and places, such as
+  /// Returns a copy with one field changed. `path` has names and indexes, such as
   /// `spec.containers.0.name`.
   func with(_ path: String, _ value: JSONValue?) -> JSONValue {
     with(path.split(separator: ".").map(String.init)[...], value)

@@ -5,7 +5,7 @@ import ReconcilerKit
 import Registry
 import Testing
 
-/// Expected answers are a kube-apiserver 1.33's.
+/// The expected results are those of kube-apiserver 1.33.
 @Suite struct `A pod's service account` {
   private func account(_ name: String, _ rest: JSONObject = JSONObject()) -> StoredObject {
     var json = rest

@@ -45,7 +45,8 @@ import Testing
     (service.at("spec.\(field)")?.array ?? []).compactMap(\.string)
   }
 
-  /// Checks that each Service has one address for each family, and the store a key for just those.
+  /// Checks that each Service has one address per family, and that the store has keys for exactly
+  /// those.
   private func expectConsistency(_ cluster: ClusterHistory) {
     var held: [String] = []
     for service in cluster.view.objects(.service) where service.at("spec.clusterIP") != "None" {
@@ -141,7 +142,7 @@ import Testing
 
   @Test func `a full IPv6 range costs no IPv4 address`() throws {
     var cluster = try cluster("fd00:96::/124")
-    // Of 15 addresses, the first and the tenth are not drawn.
+    // Of the 15 addresses, the first and the tenth are never allocated.
     for number in 0..<13 { _ = try cluster.create(.service, service(required, name: "s\(number)")) }
     let rejection = cluster.rejection(of: .create(.service, service(required).members))
     #expect(rejection?.message.hasSuffix("range is full") == true)

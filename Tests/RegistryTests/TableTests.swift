@@ -6,7 +6,7 @@ import Testing
 
 private let now = WallTime(milliseconds: 1_770_000_000_000)
 
-/// The time that was `seconds` before now.
+/// Returns the time `seconds` before now.
 private func ago(_ seconds: Int64) -> JSONValue {
   .string(WallTime(milliseconds: now.milliseconds - seconds * 1000).rfc3339)
 }
@@ -24,7 +24,7 @@ private func cells(
   return ObjectTable(kind).cells(of: stored, now: now)
 }
 
-/// A pod of one container and this status.
+/// Returns a pod with one container and this status.
 private func pod(_ status: JSONValue, spec: JSONValue = ["containers": [["name": "c"]]])
   -> JSONValue
 {
@@ -38,7 +38,7 @@ private func state(_ state: JSONValue, restarts: Int64 = 0, ready: Bool = false)
   ]
 }
 
-/// Rows as kube-apiserver 1.33 showed objects with these statuses (meta/v1 Table).
+/// The expected rows are those of kube-apiserver 1.33 for these statuses (meta/v1 Table).
 @Suite struct `Tables of objects` {
   @Test func `columns are kube-apiserver's`() {
     func names(_ kind: Kind) -> [String] {
@@ -332,7 +332,7 @@ private func state(_ state: JSONValue, restarts: Int64 = 0, ready: Bool = false)
     #expect(
       table.append([["NAME", "READY", "AGE"], ["a", "1/1", "3s"]])
         == "NAME   READY   AGE\na      1/1     3s\n")
-    // Rows that come later keep to the columns.
+    // Later rows keep the column widths.
     #expect(table.append([["b", "0/1", "4s"]]) == "b      0/1     4s\n")
     #expect(TextTable.kubectl.text([["A", "B"]]) == "A     B\n")
   }

@@ -163,13 +163,13 @@ import Testing
     #expect(event["reportingComponent"] == "tester")
     #expect(event["count"] == 1)
     #expect(event["firstTimestamp"] == event["lastTimestamp"])
-    // Nothing happened: nothing is told.
+    // Without a change, no event is written.
     let same = try #require(cluster.current(pod))
     let quiet = Step(
       [.update(from: same, to: same.json)],
       event: PlannedEvent(regarding: same, reason: "Nothing", message: ""))
     #expect(try cluster.commit(quiet) == ObjectTransaction())
-    // Without intents the event is the change.
+    // A step without intents writes only the event.
     let alone = Step([], event: PlannedEvent(regarding: same, reason: "Told", message: ""))
     #expect(try cluster.commit(alone).writes.count == 1)
   }

@@ -86,7 +86,7 @@ import Testing
       .pod, podManifest.with("metadata.namespace", "a").with("spec.nodeName", "n1"))
     let namespace = try #require(cluster.view[ObjectKey(.namespace, name: "a")])
     try cluster.commit(.delete(namespace, DeleteOptions()))
-    // The change itself goes on.
+    // The change itself is still written.
     let step = Step(
       [.delete(pod, DeleteOptions(gracePeriodSeconds: 0))],
       event: PlannedEvent(regarding: pod, reason: "Killing", message: "it"))
@@ -124,7 +124,7 @@ import Testing
     let event = try JSONValue(parsing: value)
     #expect(event["type"] == "Warning")
     #expect(event["involvedObject"]?["namespace"] == nil)
-    // What the registry writes itself is an event that it would accept.
+    // An event that the registry writes also passes its validation.
     let copy = event.with("metadata.name", "copy").with("metadata.uid", nil)
       .with("metadata.creationTimestamp", nil)
     #expect(cluster.rejection(of: .create(.event, copy.members)) == nil)

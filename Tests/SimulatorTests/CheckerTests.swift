@@ -4,7 +4,7 @@ import Raft
 import Simulator
 import Testing
 
-/// Writes small histories as clients would have seen them.
+/// Builds small histories of client operations.
 struct HistoryBuilder {
   var history = ClientHistory()
 
@@ -19,7 +19,7 @@ struct HistoryBuilder {
       Operation(client: 0, request: request, startedAt: Self.time(from), outcome: outcome))
   }
 
-  /// A put that was answered with a revision, from one millisecond to another.
+  /// Adds a put that returned `revision`, and ran between two times in milliseconds.
   mutating func put(_ key: Bytes, _ value: Bytes, _ revision: Int64, _ from: Int64, _ to: Int64) {
     let response = PutResponse(header: ResponseHeader(revision: revision))
     add(
@@ -47,7 +47,7 @@ struct HistoryBuilder {
     add(.put(PutRequest(key: key, value: value)), from, .unknown)
   }
 
-  /// A read of one key that found a value of a revision, or nothing.
+  /// Adds a read of one key, which found a value or nothing.
   mutating func read(
     _ key: Bytes, _ found: (value: Bytes, mod: Int64, create: Int64, version: Int64)?,
     at revision: Int64, _ from: Int64, _ to: Int64, serializable: Bool = false
@@ -66,7 +66,7 @@ struct HistoryBuilder {
       .answered(.range(response), at: Self.time(to)))
   }
 
-  /// A swap of `key` if it was last changed at `expected`.
+  /// Adds a compare-and-swap of `key`, conditional on the mod revision `expected`.
   mutating func swap(
     _ key: Bytes, _ value: Bytes, ifAt expected: Int64, succeeded: Bool, _ revision: Int64,
     _ from: Int64, _ to: Int64
@@ -112,7 +112,7 @@ struct HistoryBuilder {
     #expect(builder.violations == [])
   }
 
-  // Seed 5037: an unanswered put took the key from the lease that was revoked next.
+  // Seed 5037: a put without a response detached the key from the lease that was revoked next.
   @Test func `accepts a revocation that found its lease without keys`() {
     var builder = HistoryBuilder()
     builder.leasedPut("a", "1", lease: 4, 2, 0, 1)
@@ -197,8 +197,8 @@ struct HistoryBuilder {
     #expect(!builder.violations.isEmpty)
   }
 
-  /// Twelve lost writes and a count of them that no order explains: every order is tried or the
-  /// bound is met, and either is a violation.
+  /// No order of the twelve lost writes explains the read. The checker either tries every order or
+  /// reaches its limit, and both are violations.
   @Test func `refuses what it cannot decide`() {
     var builder = HistoryBuilder()
     for number in 0..<12 { builder.lostPut(Bytes("k\(number)"), Bytes("v\(number)"), 0) }
@@ -327,7 +327,7 @@ struct HistoryBuilder {
   }
 
   @Test func `history is kept for a retention, unless a client compacts it`() {
-    // Revision n comes in second n.
+    // Revision n is written at second n.
     let appeared = (Int64(0)...20).map(Self.at)
     var checker = RetentionChecker(retention: .seconds(5))
     checker.compacted(through: 4, at: Self.at(9), creationTimes: appeared)
@@ -348,7 +348,8 @@ struct HistoryBuilder {
 
   @Test func `history goes some time behind its retention`() {
     let appeared = (Int64(0)...20).map(Self.at)
-    // Two retentions, a tenth, and two seconds: in second 18 revision 5 is 13 seconds old.
+    // The limit is two retentions, a tenth of one, and two seconds. At second 18, revision 5 is 13
+    // seconds old.
     var checker = RetentionChecker(retention: .seconds(5))
     checker.checkRetained(since: 5, at: Self.at(18), creationTimes: appeared)
     #expect(checker.violations == [])

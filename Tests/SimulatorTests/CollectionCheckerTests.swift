@@ -71,19 +71,19 @@ import Testing
   @Test func `is the rule for quotas that change otherwise`() {
     let created = step(nil, object(.pod, "x"))
     let wrong = "two quotas change at once, and /registry/resourcequotas/v/b is not just charged"
-    // Nothing that they count was written.
+    // No object that the quotas count was written.
     let alone = "two quotas change at once, and /registry/resourcequotas/v/a is not just charged"
     #expect(violation(charge("a"), charge("b")) == alone)
     #expect(violation(step(object(.pod, "x"), nil), charge("a"), charge("b")) == alone)
     #expect(violation(step(nil, object(.secret, "x")), charge("a"), charge("b")) == alone)
     #expect(violation(created, charge("a"), charge("b", of: "secrets")) == wrong)
-    // More than what is used changed.
+    // More than the usage changed.
     let (old, new) = (quota("b", used: "1"), quota("b", hard: "9", used: "2"))
     #expect(violation(created, charge("a"), step(old, new)) == wrong)
     #expect(violation(created, charge("a"), step(nil, old)) == wrong)
     #expect(violation(created, charge("a"), step(old, nil)) == wrong)
     #expect(violation(created, charge("a"), step(old, quota("b", used: "2", created: 9))) == wrong)
-    // Of another namespace.
+    // The quota is in another namespace.
     let elsewhere =
       "two quotas change at once, and /registry/resourcequotas/w/b is not just charged"
     #expect(violation(created, charge("a"), charge("b", in: "w")) == elsewhere)

@@ -3,8 +3,8 @@ import Simulator
 import Testing
 
 @Suite struct `A control plane under seeded faults` {
-  /// `KEELSON_SEEDS=first-last` runs others. CI runs many more in an optimized build, which takes a
-  /// tenth of the time.
+  /// The seeds to run, which `KEELSON_SEEDS=first-last` overrides. CI runs many more in an
+  /// optimized build, which is ten times faster.
   static let seeds: ClosedRange<UInt64> = {
     let bounds = (ProcessInfo.processInfo.environment["KEELSON_SEEDS"] ?? "").split(separator: "-")
     guard bounds.count == 2, let first = UInt64(bounds[0]), let last = UInt64(bounds[1]) else {
@@ -18,8 +18,8 @@ import Testing
     #expect(ControlSimulation.run(seed: seed).violations == [])
   }
 
-  /// The end that is expected is derived from the user's script: both runs must reach it, so that
-  /// they end alike. Seeds 3, 12, 14 and 36 held watch streams back all the same.
+  /// The expected final state is derived from the user's script, so runs with and without faults
+  /// must both reach it. Seeds 3, 12, 14 and 36 once delayed watch streams even without faults.
   @Test(arguments: [UInt64(2), 3, 5, 9, 12, 14, 36])
   func `ends as it does when nothing befalls it`(seed: UInt64) {
     var options = ControlSimulation.Options()
@@ -33,10 +33,10 @@ import Testing
     #expect(ControlSimulation.run(seed: 7) == ControlSimulation.run(seed: 7))
   }
 
-  /// A simulation in which nothing happens finds nothing.
+  /// A simulation without faults would find no bugs.
   @Test func `meets what it is to stand`() {
     var sum = ControlSimulation.Counters()
-    // Of these, 107, 115 and 123 have quotas, and the user of 5 compacts.
+    // Seeds 107, 115 and 123 have quotas, and in seed 5 the user compacts.
     for seed in Array(UInt64(101)...107) + [115, 123, 5] {
       let counters = ControlSimulation.run(seed: seed).counters
       sum.kills += counters.kills
@@ -60,11 +60,11 @@ import Testing
     #expect(ControlSimulation.run(seed: 973).violations == [])
   }
 
-  /// Seed 96 killed an agent whose machine stood still, and with it the tick that its containers
-  /// waited for; seed 54 took an old call of a lost answer for the author of a user's write. Under
-  /// seeds 27 and 83 nobody gave back to a quota what went as the leader lost its lease. Seed 502
-  /// drew a number while the generator was lent to a supervisor's kill. Under seed 339 a charge
-  /// reached the quota's reconciler after a later deletion, and was never given back.
+  /// Seed 96 killed an agent on a paused machine, and with it the tick that its containers waited
+  /// for. Seed 54 attributed a user's write to an old call whose response was lost. In seeds 27 and
+  /// 83, quota usage was not released when the leader lost its lease. Seed 502 drew a random number
+  /// while a supervisor's kill was using the generator. In seed 339, a charge reached the quota
+  /// reconciler after a later deletion, and was never released.
   @Test(arguments: [27, 54, 83, 96, 339, 502] as [UInt64])
   func `go right`(seed: UInt64) {
     #expect(ControlSimulation.run(seed: seed).violations == [])

@@ -2,7 +2,8 @@ import Simulator
 import Testing
 
 @Suite struct `A pod's life under blows` {
-  /// In seed 13 an init container fails when it runs again after a reboot: the pod stayed Pending.
+  /// In seed 13 an init container fails when it runs again after a reboot, which once left the pod
+  /// Pending.
   @Test(arguments: [1, 13])
   func `every promise holds, whichever effect a kill follows`(seed: UInt64) {
     let report = PodLifecycleSimulation.run(seed: seed)

@@ -3,8 +3,8 @@ import Simulator
 import Testing
 
 @Suite struct `Real members under seeded faults` {
-  /// `KEELSON_SEEDS=first-last` runs others. CI runs many more in an optimized build, which takes a
-  /// tenth of the time.
+  /// The seeds to run, which `KEELSON_SEEDS=first-last` overrides. CI runs many more in an
+  /// optimized build, which is ten times faster.
   static let seeds: ClosedRange<UInt64> = {
     let bounds = (ProcessInfo.processInfo.environment["KEELSON_SEEDS"] ?? "").split(separator: "-")
     guard bounds.count == 2, let first = UInt64(bounds[0]), let last = UInt64(bounds[1]) else {
@@ -19,7 +19,8 @@ import Testing
     #expect(report.violations == [])
   }
 
-  /// In this history a peer answers a new member's introduction after that has published itself.
+  /// In this seed, a peer responds to a new member's bootstrap check after that member has
+  /// published its attributes.
   @Test func `do not take a late answer for the sign of a lost disk`() {
     #expect(Simulation.run(seed: 4125).violations == [])
   }
@@ -69,7 +70,7 @@ import Testing
     #expect(Set(traces).count == 4)
   }
 
-  /// A simulation in which nothing happens finds nothing.
+  /// A simulation without faults would find no bugs.
   @Test func `meet what they are to stand`() {
     var sum = Simulation.Counters()
     var terms = 0

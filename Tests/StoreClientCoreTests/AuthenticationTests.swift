@@ -16,7 +16,7 @@ extension ClientCoreHarness {
     }
   }
 
-  /// Answers the Authenticate call of the last step.
+  /// Responds to the Authenticate call of the last step.
   fileprivate mutating func issue(_ token: String) throws {
     try #require(methods == [.authenticate])
     step(.responded(opened[0].stream, .success(AuthenticateResponse(token: token).encoded)))

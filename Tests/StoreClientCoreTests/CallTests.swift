@@ -9,7 +9,8 @@ private let read = UnaryRequest.range(RangeRequest(key: "k"))
 private let write = UnaryRequest.put(PutRequest(key: "k", value: "v"))
 private let id = StoreCallID(1)
 
-/// etcd clientv3's rule: reads are repeated on Unavailable, writes only when unseen.
+/// The rule of etcd's clientv3: reads are retried on Unavailable, and writes only if they were not
+/// sent.
 @Suite struct `Repeating calls` {
   @Test func `what no member has seen is always sent again`() {
     #expect(RetryRule.repeatable.decision(on: refused) == .retry)
@@ -85,7 +86,7 @@ private let id = StoreCallID(1)
     harness.step(.responded(first, .failure(reset)))
     let second = try #require(harness.opened.first)
     #expect(harness.endpoints == [1] && harness.reports.isEmpty)
-    // The old connection's answer comes too late.
+    // The response on the old connection arrives too late.
     harness.step(.responded(first, .success("old")))
     #expect(harness.effects.isEmpty)
     harness.step(.responded(second.stream, .success("new")))
@@ -189,7 +190,7 @@ private let id = StoreCallID(1)
     harness.step(.keepAlive(id, lease: 7))
     #expect(harness.sent == [LeaseKeepAliveRequest(id: 7).encoded])
     let first = try #require(harness.opened.first).stream
-    // A member that is silent for two seconds is given up.
+    // The client abandons a member that does not respond for two seconds.
     harness.step(.responded(first, .failure(.deadline)))
     #expect(harness.endpoints == [1])
     let second = try #require(harness.opened.first).stream
@@ -238,7 +239,7 @@ private let id = StoreCallID(1)
       harness.step(.responded(stream, latency < timeout ? response(10) : .failure(.deadline)))
       if latency < timeout { renewals += 1 }
     }
-    // Once writes are fast again, a member that hangs is left after two seconds.
+    // Once writes are fast again, the client abandons a hung member after two seconds.
     harness.advance(.seconds(4))
     harness.step(.responded(try #require(harness.opened.first).stream, response(10)))
     harness.advance(.seconds(4))

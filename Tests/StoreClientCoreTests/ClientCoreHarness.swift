@@ -5,11 +5,12 @@ import Testing
 
 @testable import StoreClientCore
 
-/// A client core with its events in and its effects out; time stands still until a test moves it.
+/// Drives a `ClientCore` with events and records its effects. Time advances only when a test
+/// advances it.
 struct ClientCoreHarness {
   private(set) var core: ClientCore
   private(set) var now = Instant(nanoseconds: 0)
-  /// What the core said since it was last asked.
+  /// The effects of the last step.
   private(set) var effects: [ClientCore.Effect] = []
 
   init(
@@ -28,13 +29,13 @@ struct ClientCoreHarness {
       events, at: Moment(instant: now, wall: WallTime(milliseconds: 0)), into: &effects)
   }
 
-  /// Lets time pass; the tick comes where the core asked for one.
+  /// Advances the time and delivers a tick.
   mutating func advance(_ duration: Duration) {
     now = now + duration
     step(.tick)
   }
 
-  /// The streams that the last step opened, calls among them, and their endpoints.
+  /// The calls and streams that the last step opened, with their endpoints.
   var opened: [(stream: ClientCore.Stream, endpoint: Int)] {
     effects.compactMap { effect in
       switch effect {
@@ -47,7 +48,7 @@ struct ClientCoreHarness {
 
   var endpoints: [Int] { opened.map(\.endpoint) }
 
-  /// The timeout of the call that the last step made.
+  /// The timeout of the call that the last step sent.
   var timeout: Duration? {
     for case .call(_, _, _, _, let timeout) in effects { return timeout }
     return nil

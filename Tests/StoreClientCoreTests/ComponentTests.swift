@@ -11,7 +11,7 @@ private let write = TxnRequest(success: [
 private let id = StoreCallID(1)
 
 @Suite struct `What a component hears` {
-  /// How the component's call ends when its only member answers so.
+  /// Returns the component's event when its only member responds with `result`.
   private func event(
     to call: StoreCall, _ result: Result<Bytes, CallFailure>
   ) throws -> StoreEvent {
@@ -43,7 +43,8 @@ private let id = StoreCallID(1)
     }
   }
 
-  /// What may have been handed on to the store's leader is unknown; what was refused before is not.
+  /// The outcome is unknown if the request may have been forwarded to the leader, and definite if
+  /// it was rejected before.
   @Test(arguments: [
     (CallFailure.status(.noSpace), StoreResult.rejected(.noSpace)),
     (.status(.permissionDenied), .rejected(.permissionDenied)),
@@ -61,7 +62,7 @@ private let id = StoreCallID(1)
 
   @Test func `deliveries name the last revision that they complete`() {
     let watch = StoreWatchID(1)
-    // Catching up: the header lies ahead of the events.
+    // While the watch catches up, the header's revision is ahead of the events.
     let events = WatchResponse(header: header(9), events: [put("k", at: 5)])
     #expect(
       StoreEvent(.delivered(watch, .success(WatchBatch(events))))

@@ -11,7 +11,7 @@ import Testing
     #expect(
       cursor.advance(WatchResponse(header: header(9), created: true)) == .created(revision: 9))
     #expect(cursor.request.startRevision == 5)
-    // A catching-up watcher's header may lie far ahead of its events.
+    // While a watch catches up, the header's revision may be far ahead of its events.
     let events = WatchResponse(header: header(9), events: [put("k", at: 5), put("k", at: 6)])
     #expect(cursor.advance(events) == .deliver(WatchBatch(events)))
     #expect(cursor.request.startRevision == 7)
@@ -38,7 +38,7 @@ import Testing
     #expect(
       cursor.advance(WatchResponse(canceled: true, compactRevision: 40))
         == .fail(.compacted(oldest: 40)))
-    // Authorisation: created and canceled in one response.
+    // An authorization failure sets both `created` and `canceled` in one response.
     let denied = WatchResponse(
       created: true, canceled: true, cancelReason: "etcdserver: permission denied")
     #expect(cursor.advance(denied) == .fail(.status(.permissionDenied)))
@@ -86,7 +86,7 @@ import Testing
     let resumed = WatchRequest(
       requestUnion: .create(WatchCreateRequest(key: "k", startRevision: 3)))
     #expect(harness.sent == [resumed.encoded])
-    // What the old stream still brings is not delivered twice.
+    // Late messages on the old stream are not delivered twice.
     harness.step(.received(first, batch.encoded))
     #expect(harness.reports.isEmpty)
   }

@@ -120,7 +120,7 @@ import Testing
   }
 }
 
-/// A console whose input is given and whose output is kept.
+/// A console with scripted input that records its output.
 private final class RecordedConsole: Sendable {
   private let written = Mutex<(output: ByteBuffer, errors: ByteBuffer)>(
     (ByteBuffer(), ByteBuffer()))

@@ -7,12 +7,12 @@ import Synchronization
 
 @testable import StoreClient
 
-/// Members that answer as a test says, and record what they were asked.
+/// Fake members that respond as a test scripts them, and record their requests.
 final class ScriptedMembers: Sendable {
   struct Script: Sendable {
-    /// How the calls end, in order; further ones find the connection broken.
+    /// The results of the calls, in order. Further calls fail with a broken connection.
     var calls: [Result<Bytes, CallFailure>] = []
-    /// What each stream brings, in order, before it falls silent.
+    /// The messages that each stream delivers before it goes idle.
     var streams: [[Bytes]] = []
   }
 
@@ -27,13 +27,13 @@ final class ScriptedMembers: Sendable {
     state = Mutex(State(scripts: scripts))
   }
 
-  /// `endpoint dial` for each connection, `endpoint method` for each call and stream, `endpoint
-  /// cancel`, `endpoint pause` and `endpoint resume` for what a stream is told.
+  /// The log: `endpoint dial` for each connection, `endpoint method` for each call and stream, and
+  /// `endpoint cancel`, `endpoint pause` or `endpoint resume` for stream operations.
   var log: [String] { state.withLock(\.log) }
 
   func record(_ line: String) { state.withLock { $0.log.append(line) } }
 
-  /// A client of these members, which uses `loop`.
+  /// Returns a client of these members that uses `loop`.
   func client(
     _ endpoints: [StoreEndpoint], options: StoreClientOptions = StoreClientOptions(),
     credentials: StoreCredentials = StoreCredentials(), loop: EventLoop
@@ -86,7 +86,7 @@ private final class ScriptedConnection: MemberConnection {
     members.record("\(endpoint) \(method)" + (token.map { " token=\($0)" } ?? ""))
     let stream = ScriptedStream(members: members, endpoint: endpoint)
     let result = members.nextCall(endpoint) ?? .failure(lost)
-    // Handlers never run within the verb that was given them.
+    // Handlers never run synchronously within the method that received them.
     loop.submitLocally { if !stream.isCancelled { completion(result) } }
     return stream
   }

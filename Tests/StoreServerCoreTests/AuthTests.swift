@@ -129,7 +129,7 @@ extension ClientIdentity {
 }
 
 extension TestCluster {
-  /// Returns a cluster with the users root and app, who may read and write below `app/`.
+  /// Returns a cluster with the users root and app. The user app may read and write under `app/`.
   static func withUsers(
     enabling: Bool = true, _ change: (inout MemberConfiguration) -> Void = { _ in }
   ) throws -> TestCluster {
@@ -150,7 +150,7 @@ extension TestCluster {
     return cluster
   }
 
-  /// Makes a call and waits for its status.
+  /// Sends a call and waits for its status.
   func status(
     _ method: Method, _ request: some ProtobufMessage, at id: NodeID? = nil,
     as identity: ClientIdentity? = nil

@@ -5,16 +5,16 @@ import Testing
 
 @testable import StoreServerCore
 
-/// A policy asked at each tick, without a member around it.
+/// Drives an `AutoCompaction` with ticks, without a member.
 private struct CompactionDriver {
   var compaction: AutoCompaction
   var now: Duration = .zero
   var revision: Int64 = 1
   var compacted: Int64 = 0
   var mayCompact = true
-  /// What was asked for, and when.
+  /// The proposed compactions and their times.
   var proposals: [Proposal] = []
-  /// Whether what is asked for comes.
+  /// Whether proposed compactions are applied.
   var appliesProposals = true
 
   struct Proposal: Equatable {
@@ -27,14 +27,14 @@ private struct CompactionDriver {
     }
   }
 
-  /// A process' clock begins anywhere.
+  /// A process's clock starts at an arbitrary value.
   static let start = Instant(nanoseconds: 77_000_000_123)
 
   init(_ policy: AutoCompactionPolicy) {
     compaction = AutoCompaction(policy, at: Self.start)
   }
 
-  /// Ticks up to and including `end`, with so many writes in each tick.
+  /// Ticks up to and including `end`, with `writes` writes per tick.
   mutating func run(until end: Duration, tick: Duration, writes: Int64 = 1) {
     while now + tick <= end {
       now += tick
@@ -62,9 +62,9 @@ private struct CompactionDriver {
   /// retention, then compacts once per retention, to the revision of one retention ago.
   @Test func `under an hour: once per retention, to the revision of then`() {
     var driver = CompactionDriver(.periodic(retention: .seconds(300)))
-    // Revision 1 at the first tick, one more at each: at second s it is s.
+    // The revision is 1 at the first tick and grows by one per tick, so it is s at second s.
     driver.run(until: .seconds(1600), tick: .seconds(1))
-    // The first sample is of second 1; later ones come every 30 s.
+    // The first sample is taken at second 1, and later ones every 30 s.
     #expect(
       driver.proposals == [
         .init(.seconds(331), 31), .init(.seconds(631), 331), .init(.seconds(931), 631),
@@ -106,7 +106,7 @@ private struct CompactionDriver {
     #expect(driver.compacted == driver.revision)
     driver.run(until: .seconds(10_000), tick: .seconds(1), writes: 0)
     #expect(driver.proposals == idleProposals)
-    // Others' compactions count, too.
+    // Compactions by clients count too.
     driver.run(until: .seconds(10_002), tick: .seconds(1))
     driver.compacted = driver.revision
     driver.run(until: .seconds(10_100), tick: .seconds(1), writes: 0)
@@ -126,14 +126,14 @@ private struct CompactionDriver {
     driver.appliesProposals = false
     driver.run(until: .seconds(135), tick: .seconds(1))
     #expect(driver.proposals.map(\.at) == [.seconds(111), .seconds(121), .seconds(131)])
-    // It came late: the period counts from when it was asked for.
+    // The compaction is applied late, but the period counts from its proposal.
     driver.compacted = 31
     driver.appliesProposals = true
     driver.run(until: .seconds(300), tick: .seconds(1))
     #expect(driver.proposals.dropFirst(3).map(\.at) == [.seconds(231)])
   }
 
-  /// etcd's paused compactors sample on.
+  /// etcd's compactors also keep sampling while they are paused.
   @Test func `who begins to lead knows the ages of revisions`() {
     var driver = CompactionDriver(.periodic(retention: .seconds(100)))
     driver.mayCompact = false
@@ -151,7 +151,7 @@ private struct CompactionDriver {
       var now = Duration.zero
       var revision: Int64 = 1
       var compacted: Int64 = 0
-      // When each revision was there first.
+      // The time at which each revision first existed.
       var times: [Duration] = [.zero, .zero]
       for _ in 0..<20_000 {
         now += .nanoseconds(retention.nanoseconds / Int64(1 + random.below(40)))
@@ -231,7 +231,7 @@ private struct CompactionDriver {
     #expect(hashes.map(\.compactRevision) == [11, 11, 11])
   }
 
-  /// By number: checked every five minutes.
+  /// Revision mode checks every five minutes.
   @Test func `keeps the newest revisions where it is to keep a number of them`() throws {
     let cluster = try TestCluster(1) { $0.limits.autoCompaction = .revisions(10) }
     let leader = try cluster.awaitLeader()
@@ -269,7 +269,7 @@ private struct CompactionDriver {
     cluster.step(leader, .transferLeadership)
     cluster.settle()
     #expect(cluster.leader != leader)
-    // A second of the two was spent under the old leader.
+    // One second of the two-second retention passed under the old leader.
     cluster.advance(.milliseconds(1300))
     #expect(try compactRevisions(cluster) == [3, 3, 3])
   }
@@ -285,7 +285,7 @@ private struct CompactionDriver {
     #expect(try cluster.stats(leader).proposalsFailed == 0)
   }
 
-  /// A client's compaction and its own in one batch: who is second is refused, and nobody minds.
+  /// Both compactions are in one batch. The second is rejected, which is harmless.
   @Test func `is not disturbed by a client that is faster`() throws {
     let cluster = try Self.cluster(1)
     let leader = try cluster.awaitLeader()
@@ -323,7 +323,7 @@ private struct CompactionDriver {
       #expect(stats.sizeBytes - empty < 200 << 10)
     }
     #expect(largest - empty < 300 << 10)
-    // The checkpoints' files went, too, as soon as nobody writes any more.
+    // The old checkpoint files are also removed once the writes stop.
     cluster.advance(.seconds(2))
     for id in cluster.ids {
       let files = try cluster.node(id).disk.contents.filter { $0.key.hasSuffix(".segment") }

@@ -7,7 +7,7 @@ import Testing
 
 @testable import StoreServerCore
 
-/// A checkpoint is an old state; what came after it follows behind a start.
+/// A checkpoint is an old state, and later entries are applied only after the start.
 @Suite struct `A member that starts again` {
   private let all = RangeRequest(key: Bytes([0]), rangeEnd: Bytes([0]), serializable: true)
 
@@ -39,7 +39,7 @@ import Testing
     try write(cluster, 10, at: leader)
     let killed = try #require(cluster.ids.first { $0 != leader })
     try cluster.kill(killed)
-    // Written while it is away: old news for a watch that begins later.
+    // These writes happen while the member is down, so a later watch must not see them.
     try write(cluster, 30, at: leader)
     try cluster.start(killed)
     let watch = WatchCreateRequest(key: Bytes([0]), rangeEnd: Bytes([0]))
@@ -65,7 +65,7 @@ import Testing
     #expect(try cluster.stats(killed).watchers == 0)
   }
 
-  /// Nobody would ever close what a stream that has ended had asked for.
+  /// Otherwise the watch of an ended stream would never be closed.
   @Test func `forgets a watch whose stream ended while it waited`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
@@ -83,7 +83,7 @@ import Testing
     #expect(try cluster.stats(killed).watchers == 0)
   }
 
-  /// What a leader could not replicate lies behind what is committed, and is nobody's yet.
+  /// Entries that the leader could not replicate are uncommitted, so they must not be visible.
   @Test func `answers alone with exactly what it had`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
@@ -98,13 +98,13 @@ import Testing
     #expect(try keys(cluster, origin) == 20)
   }
 
-  /// A leader applies what its followers have on their disks, before its own has it.
+  /// A leader applies entries that are durable on its followers before they are on its own disk.
   @Test func `stays silent alone where its log lacks what it had applied`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     cluster.advance(.seconds(1))
     try cluster.node(leader).isDiskStalled = true
-    // A quorum of the others makes it durable, and the leader answers.
+    // The other members form a quorum, so the leader responds.
     _ = try cluster.put(leader, "a", "1")
     for other in cluster.ids where other != leader { try cluster.kill(other) }
     try cluster.kill(leader)

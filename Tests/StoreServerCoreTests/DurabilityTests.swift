@@ -8,7 +8,8 @@ import WAL
 
 @testable import StoreServerCore
 
-/// Small enough that a few hundred writes bring checkpoints, sealed segments and compacted logs.
+/// Lowers the limits so that a few hundred writes cause checkpoints, sealed segments and log
+/// compaction.
 func smallCheckpoints(_ configuration: inout MemberConfiguration) {
   configuration.limits.checkpointLogBytes = 64 << 10
   configuration.limits.checkpointWriteBytes = 8 << 10
@@ -99,7 +100,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
         try cluster.value(id, Bytes("k\(number % 40)"))
           == Bytes([UInt8](repeating: UInt8(number % 251), count: 900)))
     }
-    // Files that no checkpoint names are gone.
+    // Files that no checkpoint lists are deleted.
     let named = Set(try cluster.storedSegments(id).map(\.fileName))
     let files = try node.disk.list("checkpoint").filter { $0.hasSuffix(".segment") }
     #expect(Set(files) == named)
@@ -169,10 +170,10 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
       let value = try cluster.get(behind, Bytes("k\(number)"), serializable: true).kvs.first?.value
       #expect(value == Bytes([UInt8](repeating: UInt8(number % 251), count: 900)))
     }
-    // The watch saw every change, though the member did not apply them one by one.
+    // The watch saw every change, although the member did not apply them individually.
     let responses = try #require(cluster.responses[origin]).decoded(WatchResponse.self)
     #expect(responses.flatMap(\.events).compactMap(\.kv?.value) == ["0", "100", "200", "300"])
-    // What it installed is durable.
+    // The installed snapshot is durable.
     var random = PRNG(seed: 5)
     let revision = try cluster.stats(behind).revision
     try cluster.kill(behind, losingPower: &random)
@@ -192,7 +193,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
         leader, Bytes("k\(number)"), Bytes([UInt8](repeating: UInt8(number % 251), count: 900)))
     }
     cluster.partitioned = []
-    // Some frames pass, then the leader dies in the middle of the transfer.
+    // Some frames are delivered, then the leader is killed during the transfer.
     cluster.advance(
       until: { cluster.isReceivingSnapshot(behind) }, "a snapshot is on its way", settling: 3)
     var random = PRNG(seed: 8)
@@ -214,7 +215,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     cluster.settle()
     let node = try cluster.node(leader)
     #expect(node.stopped == .disk(.failed("disk", errno: 5)))
-    // It acknowledged nothing of its own, and says nothing more.
+    // The member acknowledged nothing, and emits no further effects.
     cluster.step(leader, .tick)
     for id in cluster.ids where id != leader { cluster.step(id, .disconnected(leader)) }
     node.member = nil
@@ -222,7 +223,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     let other = try #require(cluster.leader)
     _ = try cluster.put(other, "b", "2")
     #expect(try cluster.value(other, "b") == "2")
-    // The write was replicated before the disk was asked: its outcome may be either.
+    // The write was replicated before the local disk write, so it may or may not be committed.
     if cluster.responses[origin]?.end == .ok { #expect(try cluster.value(other, "a") == "1") }
   }
 
@@ -319,7 +320,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     cluster.advance(.seconds(2))
     #expect(node.stopped == .alreadyBootstrapped)
     #expect(node.reports.allSatisfy { if case .roleChanged = $0 { false } else { true } })
-    // The others go on without it.
+    // The other members continue without it.
     let leader = try cluster.awaitLeader()
     _ = try cluster.put(leader, "a", "1")
   }
@@ -347,7 +348,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
   }
 }
 
-/// What a mapped file would hold, in memory.
+/// An in-memory stand-in for a mapped file.
 private final class MappedCopy: MappedFile {
   let bytes: UnsafeRawBufferPointer
 

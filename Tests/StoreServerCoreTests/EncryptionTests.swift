@@ -6,7 +6,7 @@ import WAL
 
 @testable import StoreServerCore
 
-/// Hides bytes well enough for a test to tell which key was used. The real key has its own tests.
+/// A trivial cipher that lets a test detect which key was used. The real key has its own tests.
 private struct ToyKey: EncryptionKey {
   let name: UInt64
 
@@ -38,7 +38,7 @@ private struct ToyKey: EncryptionKey {
     return (cluster, try cluster.node(id))
   }
 
-  /// Returns the names of the keys under which the secret lies on a disk; 0 stands for none.
+  /// Returns the names of the keys with which the secret is stored on disk. 0 means plaintext.
   private func keysInUse(_ node: TestNode) -> [UInt64] {
     let all = Array(node.disk.contents.values.joined().filter { $0 != 0 })
     return Self.keys.filter { key in
@@ -66,7 +66,7 @@ private struct ToyKey: EncryptionKey {
       var random = PRNG(seed: UInt64(operations))
       node.disk.operationsLeft = nil
       try cluster.kill(cluster.ids[0], losingPower: &random)
-      // Behind a start that has succeeded, the former keys are not needed any more.
+      // After a successful start, the previous keys are no longer needed.
       if isDone { node.configuration.encryption = Encryption(current: Self.keys[to]) }
       try cluster.start(cluster.ids[0])
       #expect(keysInUse(node) == [UInt64(to)], "after \(operations) operations")

@@ -51,7 +51,7 @@ import WAL
     let leader = try cluster.awaitLeader()
     let follower = try #require(cluster.ids.first { $0 != leader })
     cluster.advance(.seconds(1))
-    // The leader has handed over, which the follower does not know yet.
+    // The leader has transferred leadership, which the follower does not know yet.
     let origin = cluster.send(follower, .put, PutRequest(key: "a", value: "1"))
     cluster.step(leader, .transferLeadership)
     cluster.advance(.seconds(3))
@@ -82,7 +82,7 @@ import WAL
     var random = PRNG(seed: 11)
     cluster.advance(.seconds(1))
     let before = try cluster.stats(others[0]).revision
-    // Some reach the leader and its log, some only the wire.
+    // Some writes reach the leader's log, and others are still in transit.
     try cluster.node(leader).isDiskStalled = true
     let origins = (0..<8).map { number in
       cluster.send(others[number % 2], .put, PutRequest(key: Bytes("k\(number)"), value: "v"))
@@ -146,7 +146,7 @@ import WAL
     _ = try cluster.put(follower, "old", "1")
     try cluster.kill(follower, losingPower: &random)
     try cluster.start(follower)
-    // What the new life asks is answered with its own revision, though the log is applied anew.
+    // The new process's write gets its own revision, although the log is applied again.
     let origin = cluster.send(follower, .put, PutRequest(key: "new", value: "2"))
     cluster.advance(.seconds(2))
     let responses = try #require(cluster.responses[origin]).decoded(PutResponse.self)

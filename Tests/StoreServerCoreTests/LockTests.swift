@@ -6,7 +6,7 @@ import Testing
 
 @testable import StoreServerCore
 
-/// The expected keys and texts are those of etcd 3.5.
+/// The expected keys and messages are those of etcd 3.5.
 @Suite struct `Locks and elections` {
   private let cluster: TestCluster
   private let leader: NodeID

@@ -10,7 +10,7 @@ import Testing
 @Suite struct `Changes of members` {
   private let url = "http://127.0.0.1:9000"
 
-  /// Three members that have published themselves, and one key.
+  /// Returns three members that have published their attributes, with one key.
   private func running(
     _ change: (inout MemberConfiguration) -> Void = { _ in }
   ) throws -> (cluster: TestCluster, leader: NodeID, followers: [NodeID]) {
@@ -106,7 +106,7 @@ import Testing
 
   @Test func `are asked for by a follower whose disk is an older copy`() throws {
     let (cluster, leader, followers) = try running()
-    // A second cluster with the same seed has the disks that this one had until now.
+    // A second cluster with the same seed provides a copy of this cluster's current disks.
     let older = try running().cluster.node(followers[0]).disk
     for value in 0..<5 { _ = try cluster.put(leader, "a", Bytes("\(value)")) }
     try cluster.kill(followers[0])
@@ -146,7 +146,7 @@ import Testing
 }
 
 extension TestCluster {
-  /// Returns how a call ends, which may take some ticks.
+  /// Sends a call and returns its final status, which may take some ticks.
   fileprivate func finalStatus(_ id: NodeID, _ method: Method, _ request: some ProtobufMessage)
     -> EtcdStatus?
   {
@@ -156,7 +156,7 @@ extension TestCluster {
     return responses[origin]?.end
   }
 
-  /// Starts the member that was added under this URL, on an empty disk.
+  /// Starts the member that was added with this URL, on an empty disk.
   fileprivate func join(at url: String, via peer: NodeID) throws -> NodeID {
     let memberList = try node(peer).member?.reportedMemberList
     let entry = memberList?.members.first { $0.peerURLs == [url] }

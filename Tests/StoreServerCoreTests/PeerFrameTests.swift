@@ -55,7 +55,7 @@ import WAL
         default: bytes.append(UInt8(truncatingIfNeeded: random.next()))
         }
       }
-      // A member takes whatever it is sent: it stops for nothing and goes on serving.
+      // The member must not stop for any input, and must keep serving.
       cluster.step(leader, .received(Bytes(bytes), from: NodeID(1)))
       cluster.step(leader, .received(Bytes(bytes), from: cluster.ids[2]))
     }

@@ -5,7 +5,7 @@ import Testing
 
 @testable import StoreServerCore
 
-/// Where the bytes of a put lie on their way out of the leader.
+/// Checks that the leader does not copy the bytes of a put unnecessarily.
 @Suite struct `A put at its leader` {
   private struct Chunk: Hashable {
     let address: UInt
@@ -22,7 +22,7 @@ import Testing
     let leader = try cluster.awaitLeader()
     var entries: [Chunk] = []
     cluster.onEffect = { id, effect in
-      // An append's frame: a head of its own, and the entries.
+      // An append frame consists of its own header and the shared entries.
       guard id == leader, case .send(let frame, _) = effect, frame.count > 1 else { return }
       #expect(frame.count == 2)
       entries.append(Chunk(frame[1]))

@@ -38,7 +38,7 @@ import WAL
     let revision = try cluster.stats(id).revision
     let origin = cluster.send(id, .range, everything())
     #expect(cluster.responses[origin] == nil)
-    // Writes and another read go first and are not waited for.
+    // Writes and another read complete first, without waiting for the range.
     _ = cluster.send(id, .put, PutRequest(key: "k10001", value: "changed"))
     var delete = DeleteRangeRequest()
     delete.key = "k12"

@@ -173,13 +173,13 @@ import WAL
       }
     }
     #expect(rejection == .noSpace)
-    // No tick has passed: whoever was refused finds the alarm, at any member.
+    // No tick has passed, but the rejected client must see the alarm on every member.
     var get = AlarmRequest()
     get.action = .get
     let raised: AlarmResponse = try cluster.call(cluster.ids[0], .alarm, get)
     #expect(raised.alarms == [AlarmMember(memberID: leader.value, alarm: .nospace)])
     #expect(throws: EtcdStatus.noSpace) { _ = try cluster.put(leader, "other", "x") }
-    // Deleting and compacting make room; then the leader clears the alarm.
+    // Deleting and compacting free space, and then the leader clears the alarm.
     var delete = DeleteRangeRequest()
     delete.key = "k"
     delete.rangeEnd = "l"

@@ -8,22 +8,22 @@ import WAL
 
 @testable import StoreServerCore
 
-/// One member with its disk, driven as the server drives it. The disk answers in later turns.
+/// One member with its disk, driven as the server drives it. Disk writes complete in later steps.
 final class TestNode {
   var configuration: MemberConfiguration
   var disk = CrashDisk()
   var member: StoreMember?
-  /// Outlives the process, but not the machine's power.
+  /// The applied mark, which survives the process but not a power loss.
   var mark: AppliedMark?
   /// Submissions that the disk has not run yet.
   var submissions: [(operations: [DiskOperation], token: DiskToken)] = []
   var stopped: StopReason?
   var reports: [MemberReport] = []
-  /// Effects that wrote to the disk, for tests of idleness.
+  /// The number of disk effects, for tests that the member is idle.
   var diskWrites = 0
-  /// When it last asked to be woken.
+  /// The last wake-up time that the member requested.
   var wake: Instant?
-  /// The disk runs nothing.
+  /// Whether the disk completes no submissions.
   var isDiskStalled = false
 
   init(_ configuration: MemberConfiguration) {
@@ -31,7 +31,7 @@ final class TestNode {
   }
 }
 
-/// A reply as a client sees it.
+/// The responses to a call, as a client sees them.
 struct CallResponses {
   var messages: [Bytes] = []
   var end: EtcdStatus?
@@ -41,18 +41,18 @@ struct CallResponses {
   }
 }
 
-/// Members under one clock and one network, which loses nothing but what a test cuts.
+/// Members with a shared clock and a network that loses frames only if a test partitions it.
 final class TestCluster {
   var nodes: [NodeID: TestNode] = [:]
   var ids: [NodeID]
   var responses: [RequestOrigin: CallResponses] = [:]
   var passwordJobs: [PasswordJob] = []
   var instant = Instant(nanoseconds: 0)
-  /// Frames between these members are lost.
+  /// The members whose frames are lost.
   var partitioned: Set<NodeID> = []
-  /// Every effect in its order, to compare runs.
+  /// A checksum of all effects in order, for comparing runs.
   var trace = CRC32C()
-  /// Sees every effect, with the member that wants it.
+  /// Called for every effect, with the member that emitted it.
   var onEffect: ((NodeID, MemberEffect) -> Void)?
   private var frames: [(from: NodeID, to: NodeID, bytes: Bytes)] = []
   private var nextStream: UInt32 = 1
@@ -102,7 +102,7 @@ final class TestCluster {
       mark: node.mark)
   }
 
-  /// The process ends, and with it what it asked the disk for and had no answer to.
+  /// Kills the member's process, which drops its pending disk submissions.
   func kill(_ id: NodeID) throws {
     let node = try node(id)
     node.member = nil
@@ -111,7 +111,7 @@ final class TestCluster {
     for other in ids where other != id { step(other, .disconnected(id)) }
   }
 
-  /// The machine goes, too: what was not synced may be lost.
+  /// Kills the member with a power loss, so unsynced data may be lost.
   func kill(_ id: NodeID, losingPower random: inout PRNG) throws {
     try kill(id)
     let node = try node(id)
@@ -185,7 +185,7 @@ final class TestCluster {
     }
   }
 
-  /// Delivers all that is on its way, until nothing is or for so many rounds.
+  /// Delivers frames and disk completions until none is pending, or for at most `rounds` rounds.
   func settle(rounds: Int = .max) {
     var isBusy = true
     var remaining = rounds
@@ -218,7 +218,7 @@ final class TestCluster {
     }
   }
 
-  /// Lets time pass, in ticks of 100 ms.
+  /// Advances the time in ticks of 100 ms.
   func advance(_ duration: Duration, settling rounds: Int = .max) {
     for _ in 0..<duration.milliseconds / 100 {
       instant = instant + .milliseconds(100)
@@ -227,7 +227,7 @@ final class TestCluster {
     }
   }
 
-  /// Lets time pass until the condition holds; an issue where it does not within 20 s.
+  /// Advances the time until the condition holds. Records an issue if it does not within 20 s.
   func advance(until condition: () -> Bool, _ expectation: Comment, settling rounds: Int = .max) {
     for _ in 0..<200 {
       if condition() { return }
@@ -280,7 +280,7 @@ final class TestCluster {
     return origin
   }
 
-  /// A call and its answer, delivered without a tick.
+  /// Sends a call and returns its response, without a tick.
   func call<Response: ProtobufMessage>(
     _ id: NodeID, _ method: Method, _ message: some ProtobufMessage,
     as identity: ClientIdentity? = nil, returning type: Response.Type = Response.self

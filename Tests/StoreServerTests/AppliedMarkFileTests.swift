@@ -16,7 +16,7 @@ import Testing
     try AppliedMarkFile(dataDirectory: directory, logger: Logger("store", minimum: .error))
   }
 
-  /// Its data directory exists, and is a member's.
+  /// Runs `body` with a data directory that belongs to a member.
   private func inDirectory(_ body: () throws -> Void) throws {
     try Files.makeDirectory(directory)
     defer { #expect(throws: Never.self) { try Files.removeTree(directory) } }
@@ -36,7 +36,7 @@ import Testing
       killed.write(mark)
       killed.write(later)
       #expect(try open().previous == later)
-      // A process that marks nothing, for it finds no leader, keeps it.
+      // A process that writes no mark, because it finds no leader, keeps the previous one.
       #expect(try open().previous == later)
       #expect(!Files.exists(directory + "/applied"))
     }
@@ -49,7 +49,7 @@ import Testing
       try stopped.saveToDisk()
       #expect(AppliedMark.latest(in: try Files.read(directory + "/applied")) == mark)
       #expect(try open().previous == mark)
-      // What comes now makes it old: a machine that loses its power must not find it.
+      // The file becomes stale now, so it must not be found after a power loss.
       #expect(!Files.exists(directory + "/applied"))
     }
   }

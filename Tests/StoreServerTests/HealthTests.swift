@@ -15,7 +15,7 @@ import Testing
     return request?.response(inputs)
   }
 
-  // Bodies as etcd 3.6.13 gave them.
+  // The response bodies of etcd 3.6.13.
   @Test(arguments: [
     ("/health", "{\"health\":\"true\",\"reason\":\"\"}"),
     ("/livez", "ok\n"),
@@ -80,7 +80,7 @@ import Testing
     #expect(table["/grpc.health.v1.Health/Check"] == .healthCheck)
   }
 
-  // grpc-go's texts: status 12 and what it lacks.
+  // The error messages of grpc-go for status 12 (Unimplemented).
   @Test(arguments: [
     ("/etcdserverpb.KV/Append", "unknown method Append for service etcdserverpb.KV"),
     ("/a.B/C", "unknown service a.B"),

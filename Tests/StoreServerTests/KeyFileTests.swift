@@ -50,7 +50,7 @@ import Testing
     }
   }
 
-  /// Python's `cryptography` made these: `AESGCM(hmac(secret, salt)).encrypt(bytes(12), ...)`.
+  /// Generated with Python's `cryptography`: `AESGCM(hmac(secret, salt)).encrypt(bytes(12), ...)`.
   @Test func `gives keys that open what another library has sealed`() throws {
     let sealed = try #require(
       Hex.decode("6465666768696a6b6c6d6e6f70717273575e37a46017565f3647c94be7d38d662e3811ffaf2ac6"))

@@ -8,16 +8,16 @@ import Synchronization
 import Testing
 
 @Suite struct `Members that talk` {
-  /// One member's end, and what it was told.
+  /// One member's transport, and the events that it received.
   private final class TestPeer: PeerTransportDelegate {
     let loop: EventLoop
     let lines = Lines()
     private(set) var events: [String] = []
     private(set) var frames: [Bytes] = []
     private var transport: PeerTransport?
-    /// It is sent as soon as a peer is connected.
+    /// A frame to send as soon as a peer is connected.
     var greeting: Bytes?
-    /// It is sent to whoever has sent a frame, under the server's condition for sending.
+    /// A frame to send to each peer that has sent one, if the transport accepts frames for it.
     var response: Bytes?
 
     init(
@@ -77,7 +77,7 @@ import Testing
     var tls: [String] = []
 
     init() throws {
-      // Below the range that outgoing connections take; one at random is hardly ever taken.
+      // These ports are below the ephemeral range, so a random one is rarely in use.
       let first = UInt16.random(in: 20_000..<32_000)
       ports = [first, first + 1]
     }
@@ -139,7 +139,7 @@ import Testing
   {
     let cluster = try Cluster()
     let (loop, lateLoop) = (try EventLoop(), try EventLoop())
-    // These two are the halves of one member, whose port answers only once the late loop runs.
+    // These two transports form one member, whose port responds only once the late loop runs.
     let listening = try TestPeer("b", of: cluster, loop: lateLoop)
     let first = try TestPeer("a", of: cluster, loop: loop)
     let dialling = try TestPeer("b", of: cluster, loop: loop, listens: false)

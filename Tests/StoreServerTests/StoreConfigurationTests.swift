@@ -12,7 +12,7 @@ import Testing
       StoreConfiguration.flags.parse(arguments, environment: environment))
   }
 
-  /// The ids that etcd 3.4.23 logs when it is started without flags.
+  /// The IDs that etcd 3.4.23 logs when it is started without flags.
   @Test func `without flags it is etcd's default member`() throws {
     let configuration = try Self.configure("")
     #expect(configuration.dataDirectory == "default.etcd")
@@ -58,8 +58,8 @@ import Testing
     #expect(try Self.configure("--quota-backend-bytes 17").quotaBytes == 17)
   }
 
-  /// etcd's configuration guide, "auto compaction": off by default; a bare number is hours by time
-  /// and revisions by number; zero is off.
+  /// From etcd's configuration guide, "auto compaction": it is off by default; a bare number is
+  /// hours in periodic mode and revisions in revision mode; zero is off.
   @Test func `history is kept as etcd's auto compaction flags say`() throws {
     #expect(try Self.configure("").autoCompaction == .off)
     let retentions: [(String, AutoCompactionPolicy)] = [
@@ -84,8 +84,8 @@ import Testing
     #expect(try Self.configure("", environment).autoCompaction == .revisions(7))
   }
 
-  /// etcd's words (embed.Config.Validate, parseCompactionRetention) with Go's (time.ParseDuration);
-  /// the last two are ours: etcd starts with them.
+  /// The messages of etcd (embed.Config.Validate, parseCompactionRetention) and Go
+  /// (time.ParseDuration). The last two are Keelson's own, because etcd accepts those values.
   @Test(arguments: [
     ("periodic", "x", "error parsing CompactionRetention: time: invalid duration \"x\""),
     ("periodic", ".", "error parsing CompactionRetention: time: invalid duration \".\""),

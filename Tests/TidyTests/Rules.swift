@@ -1,31 +1,32 @@
 import Foundation
 
-/// What a rule found: where, and what to do about it.
+/// A rule violation: its location, and how to fix it.
 struct Violation: Equatable, CustomStringConvertible {
   let path: String
-  /// 1-based; zero where the whole file is meant.
+  /// The 1-based line, or zero for the entire file.
   let line: Int
   let rule: String
 
   var description: String { "\(path):\(line): \(rule)" }
 }
 
-/// The rules that neither the compiler, the manifest nor the formatter checks. Each takes files as
-/// values, so that each is tried on a planted sin in `RulesTests`.
+/// The rules that the compiler, the manifest and the formatter do not check. Each takes files as
+/// values, so that `RulesTests` can test it with a deliberate violation.
 enum Rules {
   static let fileLinesMax = 700
   static let functionLinesMax = 70
-  /// Of comments; the formatter sees to code.
+  /// The line limit for comments. The formatter enforces it for code.
   static let columnsMax = 100
 
-  /// Functions over the limit that stand for now: the list may only get shorter.
+  /// The functions that are exempt from the limit. This list may only get shorter.
   static let longFunctions: Set<String> = []
 
   static let systemModules: Set<String> = [
     "Foundation", "FoundationEssentials", "Glibc", "Dispatch", "Synchronization", "Testing",
   ]
 
-  /// Imports against the table: nothing that the row lacks, and in pure targets nothing foreign.
+  /// Checks imports against the table: each must be in the target's row, and pure targets may not
+  /// import system modules.
   static func imports(_ file: SourceFile, table: [TargetRow]) -> [Violation] {
     guard let name = file.target, let row = table.first(where: { $0.name == name }) else {
       return []
@@ -47,7 +48,7 @@ enum Rules {
     }
   }
 
-  /// A row that names an import which no file of the target makes.
+  /// Finds imports that a row lists but no file of the target uses.
   static func unusedImports(_ files: [SourceFile], table: [TargetRow]) -> [Violation] {
     table.flatMap { row -> [Violation] in
       let own = files.filter { $0.target == row.name }
@@ -73,7 +74,7 @@ enum Rules {
     }
   }
 
-  /// Calls that have a better substitute, with its name.
+  /// Finds calls that have a better substitute, and names it.
   static func bannedCalls(_ file: SourceFile, table: [TargetRow]) -> [Violation] {
     if file.isTest || file.isGenerated { return [] }
     let target = file.target ?? ""
@@ -88,7 +89,8 @@ enum Rules {
         (".randomElement(", "PRNG, seeded"), (".shuffled(", "PRNG, seeded"),
         ("print(", "pure targets report by effects"), ("Task {", "pure targets start nothing"),
       ]
-      // That seed is what this container wants against collisions, and it shows in no order.
+      // This container needs a random seed against collisions, and the seed affects no iteration
+      // order.
       if file.path != "Sources/Base/Base/Containers/IntegerMap.swift" {
         banned.append((".hashValue", "hashing is seeded per process"))
       }
@@ -120,13 +122,15 @@ enum Rules {
     }
   }
 
-  /// Whether the text is more than the end of a longer name, as `print(` is in `fingerprint(`.
+  /// Whether the text occurs other than as the end of a longer name, like `print(` in
+  /// `fingerprint(`.
   private static func isCall(_ text: String, in line: String) -> Bool {
     text.first?.isLetter == false
       || line.components(separatedBy: text).dropLast().contains { $0.last?.isLetter != true }
   }
 
-  /// Where memory safety and concurrency checks may be set aside, and that a reason stands beside.
+  /// Checks that memory safety and concurrency checks are bypassed only in allowed paths, and with
+  /// a stated reason.
   static func unsafety(_ file: SourceFile) -> [Violation] {
     if file.isTest { return [] }
     let unsafePaths = [
@@ -188,8 +192,8 @@ enum Rules {
     return found
   }
 
-  /// Functions and initialisers with their first line (1-based) and length, by indentation: the
-  /// formatter guarantees that the closing brace stands below the `func`.
+  /// Returns the functions and initializers with their first line (1-based) and length. It relies
+  /// on the formatter aligning the closing brace with the `func`.
   static func functions(_ file: SourceFile) -> [(name: String, line: Int, count: Int)] {
     let code = file.code
     var found: [(String, Int, Int)] = []
@@ -208,7 +212,7 @@ enum Rules {
       let name =
         isFunction
         ? tokens[tokens.firstIndex(of: "func").map { $0 + 1 } ?? 0] : "init"
-      // A declaration without a body, as a protocol has, ends before anything opens.
+      // A declaration without a body, as in a protocol, ends before any brace opens.
       let signatureEnd = code[number...end].firstIndex {
         $0.hasSuffix("{") || $0.contains("{ ")
       }
@@ -227,7 +231,7 @@ enum Rules {
 
   static func names(_ path: String) -> [Violation] {
     let banned = ["Util", "Helper", "Manager", "Common", "Misc", "Impl", "Handler2"]
-    // Kubernetes' own word for the program.
+    // These are Kubernetes' own names.
     let name = (path as NSString).lastPathComponent
       .replacingOccurrences(of: "ControllerManager", with: "")
       .replacingOccurrences(of: "FieldManager", with: "")
@@ -237,7 +241,7 @@ enum Rules {
     }
   }
 
-  /// A note of unfinished work names who and which issue: `TODO(name, #12)`.
+  /// Checks that a marker of unfinished work names a person and an issue: `TODO(name, #12)`.
   static func todos(_ file: SourceFile) -> [Violation] {
     file.lines.enumerated().compactMap { number, line in
       for word in ["TODO", "FIXME", "XXX"] where line.includes(word) {

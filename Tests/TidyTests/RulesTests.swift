@@ -1,6 +1,6 @@
 import Testing
 
-/// Each rule on a planted sin and on the same thing done right: a rule that cannot fail is none.
+/// Tests each rule with a deliberate violation and with correct code, to show that it can fail.
 @Suite struct `Rules catch what they are for` {
   let table = [
     TargetRow(name: "Raft", isPure: true, imports: ["Base"]),

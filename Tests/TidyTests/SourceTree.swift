@@ -17,7 +17,7 @@ struct SourceFile {
   var isTest: Bool { path.hasPrefix("Tests/") }
   var isGenerated: Bool { path.hasSuffix(".generated.swift") }
 
-  /// The layer and target that the folders name: `Sources/<layer>/<target>/...`.
+  /// The target that the path names: `Sources/<layer>/<target>/...`.
   var target: String? {
     let parts = path.split(separator: "/")
     guard parts.count > 3, parts[0] == "Sources" else { return nil }
@@ -71,11 +71,11 @@ struct TargetRow: Equatable {
 }
 
 enum SourceTree {
-  /// The package's root: where this file lies, three folders up.
+  /// The package's root, three levels above this file.
   static let root = URL(fileURLWithPath: #filePath)
     .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
 
-  /// Every file below a folder, sorted by path; build folders are left out.
+  /// Returns all files under a directory, sorted by path, without build directories.
   static func paths(below directory: String) -> [String] {
     let base = root.appendingPathComponent(directory)
     guard let walker = FileManager.default.enumerator(atPath: base.path) else { return [] }

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-/// The rules on this tree.
+/// Applies the rules to this repository.
 @Suite struct `The tree is tidy` {
   /// Read once for all tests.
   private static let tree = Result {

@@ -6,8 +6,8 @@ import Testing
 import Transport
 
 @Suite struct `Clients that vanish` {
-  /// Whatever the order of answers, aborts and ends: no trap, nothing left behind, and each call is
-  /// told to be closed at most once.
+  /// For any order of responses, aborts and closes, the server does not trap, leaks nothing, and
+  /// reports each call as closed at most once.
   @Test(arguments: [1, 2, 3] as [UInt64])
   func `a server answers late, early and in vain`(_ seed: UInt64) throws {
     let loop = try EventLoop()
@@ -61,7 +61,8 @@ import Transport
   }
 }
 
-/// Answers at random moments, in random ways, also what is gone already.
+/// A server that responds at random times and in random ways, even on streams that are already
+/// closed.
 private final class RandomResponseServer: HTTPServerDelegate {
   private let loop: EventLoop
   private var generator: PRNG
@@ -92,7 +93,7 @@ private final class RandomResponseServer: HTTPServerDelegate {
 
   func callClosed(on stream: HTTPStreamID, tag: UInt32) {
     if open.remove(stream) == nil { isConsistent = false }
-    // In vain.
+    // A response on a closed stream must have no effect.
     if generator.chance(Ratio(1, in: 2)) { server.sendUnaryResponse("late", on: stream) }
   }
 
@@ -120,7 +121,7 @@ private final class RandomResponseServer: HTTPServerDelegate {
       switch generator.below(5) {
       case 0: server.sendMessage("part", on: stream)
       case 1:
-        // A call that was reset by us is not told to be closed.
+        // The delegate gets no close notification for a call that the server reset.
         open.remove(stream)
         server.reset(stream, .internalError)
       case 2:

@@ -5,7 +5,7 @@ import HTTP
 import Linux
 import Transport
 
-/// A server on loopback that answers with what it was asked.
+/// A loopback server that echoes its requests.
 final class EchoServer: HTTPServerDelegate {
   let loop: EventLoop
   private(set) lazy var server = HTTPServer(
@@ -65,7 +65,7 @@ final class EchoServer: HTTPServerDelegate {
     case Tag.unary: server.sendUnaryResponse(message, on: stream)
     case Tag.stream: server.sendMessage(message, on: stream)
     case Tag.flood:
-      // As much as it takes to be congested, and a bit.
+      // Send until the stream is congested, and a little more.
       let block = Bytes(Array(repeating: 7, count: 60_000))
       var count = 0
       while !server.isCongested(stream) && count < 10_000 {
@@ -118,7 +118,7 @@ final class EchoServer: HTTPServerDelegate {
   func requestClosed(on stream: HTTPStreamID) { flows[stream] = nil }
   func requestWritable(on stream: HTTPStreamID) { flow(stream) }
 
-  /// Sends on while the client takes it.
+  /// Continues sending until the stream is congested.
   private func flow(_ stream: HTTPStreamID) {
     let part = Bytes(Array(repeating: UInt8(ascii: "f"), count: 50_000))
     while let left = flows[stream], !server.isCongested(stream) {

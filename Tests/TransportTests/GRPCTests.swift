@@ -89,7 +89,7 @@ import Transport
         fields = [":method": "POST", ":scheme": "http", ":path": path, ":authority": "a"]
       }
       http2.sendHeaders(stream: stream, fields, endStream: false)
-      // A message of 100,000 bytes, as its prefix says, without the last one.
+      // The prefix declares a message of 100,000 bytes, and the last byte is missing.
       var part = ByteBuffer()
       part.write(0)
       part.write(bigEndian: UInt32(100_000))
@@ -248,7 +248,7 @@ import Transport
     }
     call?.send("go")
     wait(server) { server.openCalls.first.map(server.server.isCongested) ?? false }
-    // The client's window bounds what can come.
+    // The client's flow-control window limits the data that can arrive.
     let window = settings.http2.streamWindow
     #expect(!server.loop.run(atMost: .milliseconds(300)) { received > window })
     #expect(server.writableCalls.isEmpty)
@@ -295,7 +295,7 @@ import Transport
     listener.close()
   }
 
-  /// Its first word is an empty SETTINGS frame; a process that stands still does not say even that.
+  /// A server first sends an empty SETTINGS frame. A stalled process does not send even that.
   @Test(arguments: [true, false])
   func `a silent server is given up`(sendsSettings: Bool) throws {
     let loop = try EventLoop()
@@ -342,7 +342,7 @@ import Transport
   }
 }
 
-/// Accepts and never says a word.
+/// A peer that accepts a connection and never sends data.
 private final class SilentPeer: TCPConnectionDelegate {
   var connection: TCPConnection?
 

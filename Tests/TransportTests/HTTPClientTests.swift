@@ -98,7 +98,7 @@ import Transport
   }
 }
 
-/// Says its piece to whoever asks anything, and ends.
+/// A peer that responds to any request with fixed text and then closes the connection.
 private final class FixedResponsePeer: TCPConnectionDelegate {
   var connection: TCPConnection?
   private let text: String

@@ -6,7 +6,7 @@ import Linux
 import Testing
 import Transport
 
-/// Our client's TLS against `openssl s_server`.
+/// Tests the TLS client against `openssl s_server`.
 @Suite struct `TLS towards foreign servers` {
   private let certificates: TestCertificates
   private let loop: EventLoop
@@ -16,7 +16,7 @@ import Transport
     loop = try EventLoop()
   }
 
-  /// Starts a server that sends back what it reads in reverse, and finds its port.
+  /// Starts a server that echoes its input reversed, and returns it with its address.
   private func server(
     _ credentials: TLSCredentials, _ arguments: [String] = []
   ) throws -> (tool: ToolRun, address: SocketAddress) {
@@ -191,7 +191,7 @@ import Transport
   }
 }
 
-/// Keeps what happens on a channel.
+/// Records the events of a channel.
 final class ChannelProbe: ChannelDelegate {
   private(set) var hasOpened = false
   private(set) var reason: ChannelCloseReason?

@@ -6,7 +6,7 @@ import Linux
 import Testing
 import Transport
 
-/// Our server's TLS against curl and `openssl s_client`.
+/// Tests the TLS server against curl and `openssl s_client`.
 @Suite struct `TLS as foreign clients see it` {
   private let certificates: TestCertificates
   private let loop: EventLoop
@@ -36,7 +36,7 @@ import Transport
       "openssl",
       ["s_client", "-connect", address, "-servername", "localhost", "-verify_return_error"]
         + arguments, package: "openssl", loop: loop)
-    // Ends the session where one stands.
+    // Ends the session if one was established.
     try tool.writeInput("GET /hello HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
     let code = tool.finish()
     return (code, tool.outputText + tool.errorText)
@@ -184,7 +184,7 @@ import Transport
     let second = try certificates.server(as: "second")
     let first = certificates.directory.file("server")
     try Files.rename(second.privateKeyFile, to: first + ".key")
-    // The key alone does not fit: the first certificate stays in use.
+    // The new key does not match the certificate, so the first certificate stays in use.
     #expect(try subject() == "subject=CN = server")
     try Files.rename(second.certificateFile, to: first + ".crt")
     #expect(try subject() == "subject=CN = second")

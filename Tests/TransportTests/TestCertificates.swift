@@ -2,7 +2,7 @@ import Base
 import Cryptography
 import Linux
 
-/// A folder that ends with this object.
+/// A temporary directory that is removed when this object is released.
 final class TemporaryDirectory {
   let path: String
 
@@ -15,7 +15,7 @@ final class TemporaryDirectory {
     do {
       try Files.removeTree(path)
     } catch {
-      // A left-over folder under /tmp harms no test.
+      // A leftover directory under /tmp does not affect other tests.
       return
     }
   }
@@ -23,7 +23,7 @@ final class TemporaryDirectory {
   func file(_ name: String) -> String { path + "/" + name }
 }
 
-/// An authority and certificates of its making, as files.
+/// A test CA and the certificates that it issues, stored as files.
 final class TestCertificates {
   let directory: TemporaryDirectory
   let authority: CertificateAuthority
@@ -47,7 +47,7 @@ final class TestCertificates {
     return credentials
   }
 
-  /// For localhost and 127.0.0.1.
+  /// Issues a server certificate for localhost and 127.0.0.1.
   func server(as name: String = "server") throws -> TLSCredentials {
     try issue(
       CertificateProfile(

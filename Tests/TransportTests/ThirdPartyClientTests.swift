@@ -6,7 +6,7 @@ import Linux
 import Testing
 import Transport
 
-/// curl and nghttp against our server: foreign programs decide whether it speaks the protocols.
+/// Runs curl and nghttp against the server, to verify its protocols with third-party clients.
 @Suite struct `foreign clients of the HTTP server` {
   private func curl(
     _ server: EchoServer, _ arguments: [String]
@@ -17,7 +17,7 @@ import Transport
     return (code, tool.outputText, tool.errorText)
   }
 
-  /// What curl prints behind the body: HTTP version and status.
+  /// The curl options that print the HTTP version and status after the body.
   private let writeOut = ["-w", "%{http_version} %{http_code}"]
 
   @Test func `curl speaks HTTP/1.1`() throws {
@@ -34,7 +34,7 @@ import Transport
 
   @Test func `a gRPC message that gzip has packed is served`() throws {
     let server = try EchoServer(loop: EventLoop())
-    // gzip makes 25 bytes of it.
+    // gzip compresses the message to 25 bytes.
     let script = #"""
       { printf '\1\0\0\0\31'; printf hello | gzip; } | curl -isS --http2-prior-knowledge \
         -H content-type:application/grpc -H grpc-encoding:gzip --data-binary @- "$0"
@@ -85,7 +85,7 @@ import Transport
         server.url + "/flow",
       ])
     #expect(run.output == "20000000", "\(run.errors)")
-    // The high marks are 1 MiB of a connection and 256 KiB of an HTTP/2 stream.
+    // The high-water marks are 1 MiB per connection and 256 KiB per HTTP/2 stream.
     #expect(server.pendingBytesMax < 1_200_000)
   }
 
@@ -231,7 +231,7 @@ import Transport
     #expect(client.received.text.hasSuffix("\r\n\r\nslowly"))
   }
 
-  /// RFC 9112 §3.2.2: servers take what clients send to proxies.
+  /// RFC 9112 §3.2.2: servers must accept the absolute form that clients send to proxies.
   @Test func `an absolute target is its path, and OPTIONS * is about the server`() throws {
     let server = try EchoServer(loop: EventLoop())
     let target = server.url + "/query?a=1"
@@ -265,7 +265,7 @@ import Transport
     #expect(server.loop.run(atMost: .seconds(5)) { server.server.connectionCount == 0 })
   }
 
-  /// Go's servers take 1 MiB, over both protocols; curl and nghttp send less.
+  /// Go's servers accept 1 MiB over both protocols. curl and nghttp cannot send that much.
   @Test func `headers up to 1 MiB are taken, and larger ones are told so`() throws {
     let server = try EchoServer(loop: EventLoop())
     let value = String(repeating: "x", count: 9_990)
@@ -318,7 +318,7 @@ import Transport
   }
 }
 
-/// Sends any bytes and keeps what comes back.
+/// A client that sends arbitrary bytes and records the response.
 final class RawClient: TCPConnectionDelegate {
   private(set) var connection: TCPConnection?
   private var buffer = ByteBuffer()

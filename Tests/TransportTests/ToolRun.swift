@@ -3,7 +3,7 @@ import EventLoop
 import Linux
 import Testing
 
-/// A foreign program that runs beside a loop, with its output gathered.
+/// An external program that runs alongside an event loop, which collects its output.
 final class ToolRun {
   private let process: Process
   private let loop: EventLoop
@@ -18,7 +18,8 @@ final class ToolRun {
     let description: String
   }
 
-  /// Starts `command` from PATH; a missing one fails with the Debian package that brings it.
+  /// Starts `command` from PATH. If it is missing, the error names the Debian package that provides
+  /// it.
   init(
     _ command: String, _ arguments: [String], package: String, loop: EventLoop
   ) throws {
@@ -60,7 +61,7 @@ final class ToolRun {
   var errorText: String { errors.bytes.text }
   var outputCount: Int { output.count }
 
-  /// Whether it has ended and everything that it wrote was read.
+  /// Whether the program has exited and all of its output has been read.
   var hasExited: Bool {
     if !isReaped {
       do {
@@ -73,9 +74,9 @@ final class ToolRun {
     return isReaped && openStreams == 0
   }
 
-  /// Its exit code once it has ended; fails the test where that takes more than 20 s.
+  /// Waits for the program to exit and returns its exit code. Fails the test after 20 s.
   func finish() -> Int32 {
-    // A child's end is no event of the loop, so it is asked for now and then.
+    // The exit of a child does not wake the loop, so a timer polls for it.
     let pollTimer = loop.scheduleRepeating(every: .milliseconds(10)) {}
     defer { pollTimer.cancel() }
     let didExit = loop.run(atMost: .seconds(20)) { hasExited }

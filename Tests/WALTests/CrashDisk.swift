@@ -1,14 +1,14 @@
 import Base
 
-/// A disk in memory that can lose power: sectors written since the last sync survive one by one or
-/// not, names changed since the last sync of a folder survive up to some point.
+/// An in-memory disk that simulates power loss. Each sector written since the last sync may or may
+/// not survive. Name changes since the last directory sync survive up to a random point.
 ///
-/// A sync that fails loses what it was to keep, and readers still see it: ext4 and XFS hold such
-/// pages for written, so that later syncs leave them out.
+/// A failed sync loses its data, but readers still see it. ext4 and XFS mark such pages as clean,
+/// so later syncs skip them.
 final class CrashDisk: Disk {
   private final class File {
     var bytes: [UInt8] = []
-    /// What a crash leaves at least.
+    /// The content that is guaranteed to survive a crash.
     var durable: [UInt8] = []
     /// Sectors that the next sync writes.
     var dirty: Set<Int> = []
@@ -21,7 +21,7 @@ final class CrashDisk: Disk {
       dirty.formUnion(offset / 512...(end - 1) / 512)
     }
 
-    /// Brings a sector to the disk.
+    /// Makes a sector durable.
     func persist(_ sector: Int) {
       let range = sector * 512..<min((sector + 1) * 512, bytes.count)
       durable.replaceSubrange(range, with: bytes[range])
@@ -40,9 +40,9 @@ final class CrashDisk: Disk {
   private var names: [String: File] = [:]
   private var durableNames: [String: File] = [:]
   private var unsynced: [NameChange] = []
-  /// Operations until the disk fails; nil: never.
+  /// The number of operations until the disk fails, or nil if it never fails.
   var operationsLeft: Int?
-  /// So many syncs fail.
+  /// The number of upcoming syncs that fail.
   var syncsToFail = 0
 
   func submit(_ operations: [DiskOperation], token: DiskToken) {
@@ -122,7 +122,7 @@ final class CrashDisk: Disk {
     unsynced.append(.remove(name))
   }
 
-  /// The file's bytes, as the disk's owner may damage them.
+  /// Accesses a file's bytes directly, so that tests can corrupt them.
   subscript(name: String) -> [UInt8] {
     get { names[name]?.bytes ?? [] }
     set {
@@ -138,7 +138,7 @@ final class CrashDisk: Disk {
   /// Every file's bytes by name.
   var contents: [String: [UInt8]] { names.mapValues(\.bytes) }
 
-  /// Loses power: what was not synced survives by chance.
+  /// Simulates a power loss, in which unsynced changes survive at random.
   func crash(_ random: inout PRNG) {
     operationsLeft = nil
     names = durableNames

@@ -3,11 +3,11 @@ import Raft
 import Testing
 import WAL
 
-/// Runs a log under seeded crashes and keeps what was promised: that which `completed` confirmed.
+/// Runs a log under seeded crashes and tracks the writes that `completed` confirmed as durable.
 private struct CrashRun {
   var random: PRNG
   var driven: DrivenLog
-  /// The whole log as it was appended, and how much of it was confirmed.
+  /// All appended entries, and the number of them that were confirmed.
   var appended: [Entry] = []
   var confirmed = 0
   var hardState = HardState()
@@ -46,7 +46,7 @@ private struct CrashRun {
     driven.append(entries)
   }
 
-  /// A new leader's entries take the place of some that were not confirmed.
+  /// Replaces some unconfirmed entries with a new leader's entries.
   private mutating func overwrite() {
     term += 1
     appended.removeLast(random.below(appended.count - confirmed) + 1)
@@ -75,14 +75,14 @@ private struct CrashRun {
     try driven.disk.perform(driven.log.release(through: checkpoint.index))
   }
 
-  /// Loses power in the middle of the work, reads the log again and compares.
+  /// Simulates a power loss during random operations, then recovers the log and verifies it.
   mutating func crashAndCheck() throws {
     driven.disk.operationsLeft = random.below(40)
     do { try runRandomOperations() } catch DiskError.failed {}
     driven.disk.crash(&random)
     let recovery = try driven.recover(checkpoint, floor: floor)
     let checkpointedCount = Int(checkpoint.index.value)
-    // All that was confirmed is there. More may be: of what was appended, in order.
+    // All confirmed entries must be present. Further appended entries may follow, in order.
     let recoveredCount = checkpointedCount + recovery.entries.count
     try #require(recoveredCount >= confirmed)
     let expected = appended[checkpointedCount..<confirmed]
@@ -106,7 +106,7 @@ private struct CrashRun {
 }
 
 @Suite struct `A log whose sync failed` {
-  /// ext4 and XFS keep the pages of a failed sync and hold them for written (fsyncgate).
+  /// ext4 and XFS keep the pages of a failed sync cached and mark them as clean (fsyncgate).
   @Test func `makes durable anew what a restart finds in memory`() throws {
     for count in 1...8 {
       var driven = try DrivenLog()
@@ -114,7 +114,7 @@ private struct CrashRun {
       driven.append([entry(UInt64(count) + 1, bytes: 1500)])
       driven.disk.syncsToFail = 1
       #expect(throws: DiskError.self) { try driven.flush() }
-      // The process ends and starts again; the machine goes on.
+      // The process restarts, but the machine does not.
       let found = try driven.recover().entries
       #expect(found.count == count + 1)
       var random = PRNG(seed: UInt64(count))

@@ -3,17 +3,17 @@ import Raft
 import Testing
 import WAL
 
-/// A log whose current segment is recycled and half full, so that its previous generation's records
-/// lie behind and, in a copy, under every sector.
+/// A log whose current segment is recycled and half full. Records of the previous generation follow
+/// the tail, and a copy of the old file provides the earlier content of every sector.
 struct RecycledSegmentFixture {
   let driven: DrivenLog
-  /// The current segment and the bytes that its file held before it was used again.
+  /// The name of the current segment, and the file's content before it was recycled.
   let name: String
   let previous: [UInt8]
-  /// Where batches of the current segment start, and where the last one ends.
+  /// The start offsets of the current segment's batches, and the end offset of the last one.
   private(set) var starts: [Int] = []
   private(set) var end = 0
-  /// The last entry before each batch.
+  /// The index of the last entry before each batch.
   private(set) var precedingIndexes: [UInt64] = []
   let checkpoint = EntryID(term: Term(1), index: LogIndex(12))
 
@@ -47,13 +47,13 @@ struct RecycledSegmentFixture {
     self.driven = driven
   }
 
-  /// The batch that holds a sector; `starts.count` behind the last one.
+  /// Returns the index of the batch that contains a sector, or `starts.count` after the last batch.
   func batch(_ sector: Int) -> Int {
     (starts.lastIndex { $0 <= sector * 512 } ?? -1) + (sector * 512 >= end ? 1 : 0)
   }
 
-  /// What recovery must say if the first changed batch is `batch` and everything from `gone` on is
-  /// not there to bear witness.
+  /// Checks recovery of a segment whose first damaged batch is `batch`. Recovery must report
+  /// corruption if an intact later batch exists, and otherwise treat the damage as a torn tail.
   func check(_ segment: [UInt8], firstDamaged batch: Int, hasLaterBatch: Bool, _ label: String)
     throws
   {
@@ -74,7 +74,7 @@ struct RecycledSegmentFixture {
     }
     let recovery = try driven.recover(checkpoint)
     #expect(recovery.entries.last?.index.value == precedingIndexes[batch], "\(label)")
-    // The tail is blotted out and the log goes on.
+    // Recovery erases the torn tail, and the log accepts new writes.
     let start = batch < starts.count ? starts[batch] : end
     #expect(disk[name][start...].allSatisfy { $0 == 0 }, "\(label)")
     #expect(disk[name].count == 16384)
@@ -86,7 +86,7 @@ struct RecycledSegmentFixture {
     #expect(second.tornPosition == nil)
   }
 
-  /// Damage to some sectors, all others being there to bear witness.
+  /// Checks recovery of a segment in which some sectors are damaged and all others are intact.
   func checkChange(_ segment: [UInt8], _ label: String) throws {
     let original = driven.disk[name]
     let changed = (0..<end / 512).filter {
@@ -202,7 +202,7 @@ struct RecycledSegmentFixture {
   }
 
   @Test func `a stored value that imitates a batch bears no witness`() throws {
-    // A client stores sectors of another log of the same shape: same places, same generation.
+    // A client stores sectors of another log with the same offsets and generation.
     var other = try DrivenLog()
     for index in 1...6 { try other.write([entry(UInt64(index))]) }
     let copied = Array(other.disk["wal/0000000000000001.wal"][1024...])
@@ -221,7 +221,7 @@ struct RecycledSegmentFixture {
         ]))
     let flushed = try log.flush()
     try disk.perform(try #require(flushed))
-    // The header's sector is lost: what is left starts with another log's batch headers.
+    // The header's sector is lost, so the remaining data starts with another log's batch headers.
     var segment = disk["wal/0000000000000001.wal"]
     #expect(segment[1024..<1536] == copied[0..<512])
     for offset in 512..<1024 { segment[offset] = 0 }

@@ -13,7 +13,7 @@ func entry(_ index: UInt64, term: UInt64 = 1, bytes: Int = 40) -> Entry {
     payload: Bytes((0..<bytes).map { _ in UInt8(truncatingIfNeeded: random.next()) }))
 }
 
-/// A log on a disk, driven as the member drives it.
+/// A log on a disk, driven in the same way as a member drives it.
 struct DrivenLog {
   let disk: CrashDisk
   var log: WriteAheadLog
@@ -31,7 +31,7 @@ struct DrivenLog {
     log.append(PersistRequest(sequence: sequence, hardState: hardState, entries: entries))
   }
 
-  /// Makes durable all that waits.
+  /// Makes all pending writes durable.
   mutating func flush() throws {
     while let operations = try log.flush() {
       try disk.perform(operations)
@@ -172,7 +172,7 @@ struct DrivenLog {
     let recovery = try driven.recover(EntryID(term: Term(2), index: LogIndex(5)))
     #expect(recovery.entries.isEmpty)
     #expect(recovery.log.last == EntryID(term: Term(2), index: LogIndex(5)))
-    // The reset is durable: what is appended next follows the snapshot.
+    // The reset is durable, so the next appended entry follows the snapshot.
     driven.log = recovery.log
     try driven.write([entry(6, term: 2)])
     let again = try driven.recover(EntryID(term: Term(2), index: LogIndex(5)))

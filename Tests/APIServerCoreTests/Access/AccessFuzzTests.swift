@@ -5,7 +5,8 @@ import Testing
 
 @testable import APIServerCore
 
-/// Seeded nonsense: nothing traps, nobody becomes somebody, every answer is one of Kubernetes'.
+/// Seeded fuzz tests: nothing crashes, no identity is forged, and every response is one that
+/// Kubernetes could send.
 @Suite struct `Nonsense about who one is` {
   private func mutated(_ text: Bytes, _ random: inout PRNG) -> Bytes {
     var bytes = text.array

@@ -29,7 +29,7 @@ struct TokenScenario {
     return response.json["status"]?["token"]?.string ?? ""
   }
 
-  /// Who the token's bearer is found to be; nil where it is not believed.
+  /// Returns the user that the token authenticates as, or nil if it is rejected.
   func user(_ token: String, of server: APIHarnessServer? = nil) -> JSONValue? {
     let response = (server ?? harness.server).send(
       "POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews", user: nil,
@@ -40,7 +40,7 @@ struct TokenScenario {
     return nil
   }
 
-  /// Lets everybody ask who he is, as `system:basic-user` does.
+  /// Allows all users to review their own identity, as `system:basic-user` does.
   func allowSelfReviews() {
     scenario.clusterRole(
       "basic",
@@ -100,7 +100,7 @@ struct TokenScenario {
 
   @Test func `what is no token of ours is 401`() {
     #expect(tokens.user("nonsense") == nil)
-    // Another scheme, or none, is nobody.
+    // Another scheme, or none, is anonymous.
     for value in ["Basic YTpi", "Bearer", "Bearer ", "token x", ""] {
       let response = harness.send(
         "GET", "/api/v1/pods", user: nil, fields: ["authorization": Bytes(value)])
@@ -181,7 +181,7 @@ struct TokenScenario {
     #expect(cache.count == 0)
     let token = tokens.token()
     #expect(tokens.user(token) != nil)
-    // The shell knows it no more, and is not asked.
+    // The shell no longer knows the token, but the cache makes a check unnecessary.
     harness.tokens[token] = nil
     #expect(tokens.user(token) != nil)
     harness.advance(TokenCache.lifetime)

@@ -11,7 +11,7 @@ import Testing
     ["apiGroups": [""], "resources": ["configmaps"], "verbs": ["get"]]
   ]
 
-  /// What alice asks, and how a kube-apiserver 1.33 refuses it.
+  /// A request by alice, and kube-apiserver 1.33's rejection of it.
   private struct ExpectedRejection {
     let method: String
     let target: String
@@ -130,7 +130,7 @@ import Testing
     scenario.role("reader", read)
     other.holdsDeliveries = true
     scenario.bind("reader", to: RBACScenario.user("alice"))
-    // The other server's view is older than the grant: it looks again before it refuses.
+    // The other server's view is older than the grant, so it refreshes before it rejects.
     let requestID = other.begin("GET", "/api/v1/namespaces/w/configmaps/a", user: .alice)
     #expect(other.responses[requestID] == nil)
     other.holdsDeliveries = false

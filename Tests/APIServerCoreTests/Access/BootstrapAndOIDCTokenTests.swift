@@ -7,7 +7,7 @@ import Testing
 @testable import APIServerCore
 
 extension TokenScenario {
-  /// Returns the status of a TokenReview that the administrator asks for.
+  /// Returns the status of a TokenReview that the administrator creates.
   func review(_ token: String, audiences: JSONValue = [], at server: APIHarnessServer) -> JSONValue?
   {
     server.send(
@@ -86,7 +86,7 @@ extension TokenScenario {
   }
 }
 
-/// A token of this issuer bears the `n` of its key in the place of a signature.
+/// In these tests, a token contains the `n` of its key instead of a signature.
 @Suite final class `ID tokens` {
   private let tokens = TokenScenario()
   private var settings = OIDCSettings(issuer: "https://id.example/realm", clientID: "cluster")
@@ -147,7 +147,7 @@ extension TokenScenario {
       fields: ["authorization": Bytes("Bearer \(token)")], body: ["kind": "SelfSubjectReview"])
   }
 
-  /// Gives the server the time to ask the issuer once more.
+  /// Returns the status code, after giving the server time to fetch the keys again.
   private func code(_ token: String, at server: APIHarnessServer) -> Int? {
     let id = begin(token, at: server)
     harness.advance(IssuerKeys.minFetchInterval)

@@ -6,7 +6,7 @@ import Testing
 
 @testable import APIServerCore
 
-/// Expected texts are a kube-apiserver 1.33's.
+/// The expected messages are those of kube-apiserver 1.33.
 @Suite struct `Nobody grants what he does not hold` {
   private let scenario = RBACScenario()
   private let roles = "/apis/rbac.authorization.k8s.io/v1/namespaces/w/roles"

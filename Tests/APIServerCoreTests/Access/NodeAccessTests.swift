@@ -10,12 +10,12 @@ extension ClientCertificate {
     commonName: "system:node:n1", organizations: ["system:nodes"])
 }
 
-/// A kubelet with a certificate of its own, as kube-apiserver's Node authorizer and NodeRestriction
-/// admission treat it.
+/// Tests a kubelet with its own certificate against kube-apiserver's Node authorizer and
+/// NodeRestriction admission rules.
 @Suite struct `A node's user` {
   private let scenario = RBACScenario()
 
-  /// One pod on each of two nodes, and everything that each names.
+  /// Creates one pod on each of two nodes, and all objects that they reference.
   init() {
     for node in ["n1", "n2"] {
       let name = JSONValue.string
@@ -118,7 +118,7 @@ extension ClientCertificate {
     }
   }
 
-  /// The code of a write.
+  /// Returns the status code of a write by the node.
   private func write(_ method: String, _ target: String, _ body: JSONValue) -> Int {
     scenario.harness.send(method, target, user: .n1, body: body).code
   }
@@ -166,7 +166,7 @@ extension ClientCertificate {
     #expect(patch(["spec": ["taints": []]]).code == 403)
   }
 
-  /// The node as a pod's owner, with changes.
+  /// Returns an owner reference to the node, with `changes` applied.
   private func owner(_ changes: [String: JSONValue] = [:]) -> JSONValue {
     let uid = scenario.harness.send("GET", "/api/v1/nodes/n1").json["metadata"]?["uid"]?.string
     var owner = JSONObject([

@@ -4,7 +4,7 @@ import Testing
 
 @testable import APIServerCore
 
-/// Roles and bindings made by the administrator, and users who then ask.
+/// A cluster in which the administrator creates roles and bindings, and other users send requests.
 struct RBACScenario {
   let harness = APIHarness()
 
@@ -70,12 +70,12 @@ struct RBACScenario {
     ["kind": "ServiceAccount", "namespace": .string(namespace), "name": .string(name)]
   }
 
-  /// The code that a request of this user is answered with.
+  /// Returns the status code of a request by this user.
   func code(_ user: ClientCertificate?, _ method: String, _ target: String) -> Int {
     harness.send(method, target, user: user).code
   }
 
-  /// The message that it is refused with.
+  /// Returns the Status with which a request is rejected.
   func forbiddenStatus(
     _ user: ClientCertificate?, _ method: String, _ target: String, body: JSONValue? = nil,
     source: SourceLocation = #_sourceLocation

@@ -6,7 +6,7 @@ import Testing
 
 @testable import APIServerCore
 
-/// Codes, reasons and texts are a kube-apiserver 1.33's.
+/// The codes, reasons and messages are those of kube-apiserver 1.33.
 @Suite struct `Reviews answer and keep nothing` {
   private let tokens = TokenScenario()
   private var harness: APIHarness { tokens.harness }
@@ -175,8 +175,8 @@ import Testing
     #expect(review(tokens.token()).json["status"]?["authenticated"] == true)
   }
 
-  /// Typed clients of Kubernetes 1.32 and later send protobuf and accept it first (facts,
-  /// kubectl-wire.md section 1).
+  /// Typed clients of Kubernetes 1.32 and later send protobuf and prefer it in responses
+  /// (kubectl-wire.md section 1).
   @Test(arguments: [
     ("authorization.k8s.io", "SelfSubjectAccessReview"),
     ("authorization.k8s.io", "SubjectAccessReview"),
@@ -257,7 +257,7 @@ import Testing
     #expect(spec?["audiences"] == ["https://kubernetes.default.svc.cluster.local"])
     #expect(spec?["expirationSeconds"] == 3600)
     #expect(spec?.object?["boundObjectRef"]?.isNull == true)
-    // 2024-01-02T03:04:05Z and an hour.
+    // One hour after 2024-01-02T03:04:05Z.
     #expect(response.json["status"]?["expirationTimestamp"] == "2024-01-02T04:04:05Z")
     let token = try #require(response.json["status"]?["token"]?.string)
     let claims = try JSONValue(parsing: #require(harness.tokens[token]))
@@ -326,7 +326,8 @@ import Testing
 }
 
 extension JSONValue {
-  /// Without members that `other` leaves out: zero in protobuf's answers, which have all fields.
+  /// Returns the value without the members that `other` omits, because protobuf responses include
+  /// zero values for all fields.
   fileprivate func restrictedToFields(_ other: JSONValue?) -> JSONValue {
     guard case .object(let object) = self else { return self }
     return .object(

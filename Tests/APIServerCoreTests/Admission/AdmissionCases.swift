@@ -2,17 +2,17 @@ import JSON
 import Objects
 import Testing
 
-/// An object, the cluster that it comes into, and what Kubernetes answers.
+/// An object, the cluster state that it is written to, and Kubernetes' response.
 struct AdmissionCase: Sendable, CustomTestStringConvertible {
   let name: String
-  /// What there is before, made by the administrator.
+  /// The existing objects, which the administrator creates.
   var state: [JSONValue] = []
   let object: JSONValue
   let expected: Expected
 
   enum Expected: Sendable {
     case rejected(code: Int, reason: String, message: String)
-    /// Fields by their paths, and what each quota says is used afterwards.
+    /// The expected fields by path, and the resulting usage of each quota.
     case accepted([String: JSONValue], used: [String: JSONValue])
 
     static func forbidden(_ message: String) -> Expected {
@@ -36,7 +36,7 @@ struct AdmissionCase: Sendable, CustomTestStringConvertible {
   var testDescription: String { name }
 }
 
-/// Objects of the cases.
+/// Builds the objects of the test cases.
 enum AdmissionObjects {
   static func pod(_ name: String = "x", _ container: JSONValue = [:], spec: JSONValue = [:])
     -> JSONValue
@@ -136,8 +136,8 @@ extension AdmissionCase {
 
   static let all = quotas + moreQuotas + ranges + classes + accounts + defaults
 
-  /// Texts as kube-apiserver 1.33 answered (rows of a recording, by their names there), and by
-  /// kubernetes.io/docs/concepts/policy/resource-quotas.
+  /// The messages were recorded from kube-apiserver 1.33 (the names match the recording's rows), or
+  /// follow kubernetes.io/docs/concepts/policy/resource-quotas.
   private static let quotas: [AdmissionCase] = [
     AdmissionCase(
       "quota requests.cpu set, pod has no cpu request", Objects.pod(),

@@ -11,24 +11,24 @@ import Testing
 
 @testable import APIServerCore
 
-/// The ways on which an object comes into the store. Admission is to be the same on each.
+/// The paths by which an object is written to the store. Admission must be the same on each.
 enum AdmissionPath: CaseIterable, Sendable {
   /// An HTTP request to an API server.
   case user
   /// A reconciler's intent, committed from its own informers.
   case controller
-  /// `keelson apply`: no API server, only what the command reads for it.
+  /// `keelson apply`, which uses no API server and sees only the objects that it reads.
   case command
 }
 
-/// What became of a write.
+/// The result of a write.
 enum AdmissionOutcome: Hashable, Sendable {
   case rejected(code: Int, reason: String, message: String)
-  /// The object as the store has it, without what differs from write to write.
+  /// The stored object, without the fields that differ between writes.
   case written(JSONValue)
 }
 
-/// A cluster whose one store all roads lead to.
+/// A cluster with one store that all write paths use.
 struct AdmissionCluster {
   let harness: APIHarness
   private var context: PlanContext
@@ -48,7 +48,7 @@ struct AdmissionCluster {
     countQuotas()
   }
 
-  /// As the administrator.
+  /// Creates an object as the administrator.
   func create(_ object: JSONValue, source: SourceLocation = #_sourceLocation) {
     let response = harness.send("POST", Self.collection(of: object), body: object)
     #expect(response.code == 201, "\(response.body.text)", sourceLocation: source)
@@ -60,7 +60,7 @@ struct AdmissionCluster {
     return root + (kind.isNamespaced ? "/namespaces/v" : "") + "/\(kind.plural)"
   }
 
-  /// What informers that have caught up hold.
+  /// The view of informers that are up to date.
   var view: ClusterView {
     var view = ClusterView()
     for object in harness.objects { _ = view.put(object) }
@@ -80,7 +80,7 @@ struct AdmissionCluster {
     )
   }
 
-  /// What the reconciler of quotas does.
+  /// Recalculates quota usage, as the quota reconciler does.
   mutating func countQuotas() {
     let view = view
     for quota in view.objects(.resourceQuota) {
@@ -92,7 +92,7 @@ struct AdmissionCluster {
 
   // MARK: - Writing
 
-  /// Creates the object, or gives it these fields where it is there.
+  /// Creates the object, or updates it with these fields if it exists.
   mutating func write(_ object: JSONValue, on writePath: AdmissionPath) -> AdmissionOutcome {
     let current = stored(object)
     let rejection: AdmissionOutcome?
@@ -133,7 +133,7 @@ struct AdmissionCluster {
       message: status["message"]?.string ?? "")
   }
 
-  /// A controller's; nil where the store has taken it.
+  /// Commits an intent as a controller. Returns nil on success.
   mutating func commit(_ intent: Intent, in view: ClusterView) -> AdmissionOutcome? {
     var registry = ObjectRegistry(writer: "replicaset-controller")
     registry.hasServiceAccounts = true
@@ -168,7 +168,7 @@ struct AdmissionCluster {
     }
   }
 
-  /// No more than what `keelson apply` reads.
+  /// Returns a view with only the objects that `keelson apply` reads.
   private func view(of keys: [ObjectKey], below prefixes: [Bytes]) -> ClusterView {
     var view = ClusterView()
     for entry in prefixes.flatMap(harness.store.keys)
@@ -197,7 +197,7 @@ struct AdmissionCluster {
 
   // MARK: - Comparing
 
-  /// The fields of the manifest over those that there are; lists are replaced.
+  /// Merges the manifest's fields into the current object. Lists are replaced.
   private static func overlaid(_ manifest: JSONValue, on current: StoredObject) -> JSONObject {
     func over(_ value: JSONValue, _ old: JSONValue?) -> JSONValue {
       guard case .object(let object) = value, var merged = old?.object else { return value }
@@ -209,7 +209,7 @@ struct AdmissionCluster {
     return over(manifest, .object(current.json)).object ?? JSONObject()
   }
 
-  /// Without the writer's marks and what is drawn.
+  /// Removes writer-specific and randomly generated fields.
   private static func comparable(_ json: JSONObject) -> JSONValue {
     var json = json
     guard var meta = json["metadata"]?.object else { return .object(json) }
@@ -223,7 +223,7 @@ struct AdmissionCluster {
     return masked(JSONValue.object(json).sorted)
   }
 
-  /// Names of volumes with tokens end in five letters that are drawn, and so are ports of nodes.
+  /// Masks random values: the five-letter suffix of token volume names, and node ports.
   private static func masked(_ value: JSONValue) -> JSONValue {
     switch value {
     case .string(let text) where text.hasPrefix("kube-api-access-"): "kube-api-access-<5 chars>"

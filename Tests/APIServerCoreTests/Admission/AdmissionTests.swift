@@ -30,7 +30,7 @@ import Testing
     }
   }
 
-  /// Not only the fields that a case names.
+  /// Compares all fields, not only those that a case names.
   @Test(arguments: AdmissionCase.all)
   func `leaves the same object, and the same quotas`(_ admission: AdmissionCase) {
     var outcomes: [AdmissionOutcome] = []

@@ -5,7 +5,7 @@ import Testing
 
 @testable import APIServerCore
 
-/// The texts are those of k8s.io/pod-security-admission 0.33.
+/// The messages are those of k8s.io/pod-security-admission 0.33.
 @Suite struct `Pod Security` {
   private static let confined = """
     securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}},
@@ -41,7 +41,7 @@ import Testing
       .map { $0.replacing("\\\"", with: "\"") }
   }
 
-  /// Returns the violations for which the pod is refused, or nil where it is taken.
+  /// Returns the violations for which the pod is rejected, or nil if it is admitted.
   private func violations(_ spec: String, _ level: String, _ version: String = "latest") throws
     -> String?
   {

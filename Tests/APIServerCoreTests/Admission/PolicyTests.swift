@@ -97,7 +97,8 @@ import Testing
       "variables": .array(chain),
       "validations": [["expression": "variables.v2999 != 2999"]],
     ]
-    // It goes to the store directly: managed fields for so long a list take seconds in debug.
+    // Writes directly to the store, because managed fields for such a long list take seconds in a
+    // debug build.
     let policy: JSONValue = ["metadata": ["name": "p"], "spec": spec]
     let put = PutRequest(
       key: "/registry/validatingadmissionpolicies/p", value: Bytes(policy.text()))

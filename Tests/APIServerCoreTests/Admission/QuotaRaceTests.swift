@@ -10,7 +10,8 @@ import Testing
 
 private let pods = "/api/v1/namespaces/v/pods"
 
-/// A pod; `isTerminating`: it has a deadline, so that quotas of scope Terminating limit it.
+/// Returns a pod. If `isTerminating` is true, it has a deadline, so that quotas with the scope
+/// Terminating apply.
 private func pod(_ name: String, isTerminating: Bool = false) -> JSONValue {
   AdmissionObjects.pod(name, spec: isTerminating ? ["activeDeadlineSeconds": 5] : [:])
 }
@@ -19,7 +20,7 @@ private func isWrite(_ call: StoreCall) -> Bool {
   if case .txn(let request) = call { !request.success.isEmpty } else { false }
 }
 
-/// Several who write at once, over the key space of a real store.
+/// Concurrent writers on the key space of a real store.
 @Suite struct `The last of a quota` {
   private static let full =
     "is forbidden: exceeded quota: q, requested: pods=1, used: pods=1, limited: pods=1"
@@ -86,8 +87,8 @@ private func isWrite(_ call: StoreCall) -> Bool {
     #expect(cluster.used("q") == ["pods": "1"])
   }
 
-  /// Two quotas, of which one limits some of the pods, two servers whose view and writes lag at
-  /// random, and a controller that plans from an old view.
+  /// Uses two quotas, one of which applies to only some pods, two servers whose views and writes
+  /// lag at random, and a controller that plans from a stale view.
   @Test(arguments: UInt64(1)...16)
   func `is never given twice`(seed: UInt64) {
     var random = PRNG(seed: seed)
@@ -144,7 +145,8 @@ private func isWrite(_ call: StoreCall) -> Bool {
     #expect(cluster.view.objects(.pod).count == taken && taken > 0)
   }
 
-  /// What is said to be used is what there is, and within what is allowed, at every revision.
+  /// Checks that the reported usage matches the objects and is within the limits, at every
+  /// revision.
   private func check(_ cluster: AdmissionCluster) {
     let pods = cluster.view.objects(.pod)
     let terminating = pods.count { $0.json["spec"]?["activeDeadlineSeconds"] != nil }
@@ -154,9 +156,9 @@ private func isWrite(_ call: StoreCall) -> Bool {
   }
 }
 
-/// Quotas that limit one object change in one revision.
+/// All quotas that apply to one object change in one revision.
 @Suite struct `Watches of quotas` {
-  /// A client whose connection broke between the two knows the revision, but not both.
+  /// A client that disconnected between the two events knows the revision, but has not seen both.
   @Test func `that resume where several changed are told all of them`() {
     let cluster = AdmissionCluster([
       AdmissionObjects.quota(named: "a", ["pods": "2"]),
@@ -174,7 +176,7 @@ private func isWrite(_ call: StoreCall) -> Bool {
     #expect(events(after: before, quotas) == both)
     #expect(events(after: charged, quotas) == both)
     #expect(events(after: charged, quotas, "&fieldSelector=metadata.name%3Db") == [both[1]])
-    // Other kinds have one change of a revision.
+    // Other kinds have at most one change per revision.
     #expect(events(after: charged, pods) == [])
     harness.send("POST", "/api/v1/namespaces/v/configmaps", body: AdmissionObjects.map())
     #expect(events(after: charged + 1, quotas) == [])
@@ -190,7 +192,7 @@ private func isWrite(_ call: StoreCall) -> Bool {
     #expect(Self.events(by: late, after: charged, quotas) == [])
   }
 
-  /// Such a server has seen neither change. What came before is gone.
+  /// Such a server has seen neither change, and the earlier revisions are compacted.
   @Test func `at a server that began there are told all of them`() {
     let cluster = AdmissionCluster([
       AdmissionObjects.quota(named: "a", ["pods": "2"]),
@@ -208,7 +210,7 @@ private func isWrite(_ call: StoreCall) -> Bool {
     #expect(Self.events(by: late, after: charged, quotas, one) == [both[0]])
     #expect(Self.events(by: late, after: charged, pods) == [])
     #expect(Self.events(by: late, after: charged - 1, quotas) == ["ERROR - -"])
-    // And what comes then, once.
+    // Later changes are sent once.
     let watch = late.begin(.get("\(quotas)?watch=true&resourceVersion=\(charged)"))
     #expect(late.send("POST", pods, body: pod("y")).code == 201)
     #expect(late.frames(of: watch).count == 4)

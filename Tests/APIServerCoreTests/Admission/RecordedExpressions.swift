@@ -18,10 +18,11 @@ struct RecordedExpressions {
     #expect(scenario.binding().code == 201)
   }
 
-  /// Returns what becomes of an expression, in the notation of the table.
+  /// Returns the result of an expression, in the notation of the table.
   private func result(of text: String) throws -> String {
     let shown = Self.prefix + text + "])"
-    // A message that fails is replaced silently, so the test evaluates the expression too.
+    // A failing message expression is replaced silently, so the test also evaluates it as a
+    // validation.
     let validation: JSONValue = [
       "expression": .string(shown + " == 'never'"), "message": "no message",
       "messageExpression": .string("'<' + \(shown) + '>'"),
@@ -43,7 +44,7 @@ struct RecordedExpressions {
     return described(String(value))
   }
 
-  /// The table describes these values, which are empty or differ from run to run.
+  /// Returns the table's description of a value that is empty or differs between runs.
   private func described(_ value: String) -> String {
     if value.isEmpty { return "\"\" (empty)" }
     if value == scenario.harness.moment.wall.rfc3339 { return "now" }

@@ -155,7 +155,7 @@ import Testing
     ]
   }
 
-  /// The test of `extensions.md` as a whole runs this.
+  /// The test of the entire `extensions.md` calls this.
   func replayRows() throws {
     let rows = try RecordedTable.responseRows(inSection: 10)
     let cases = Self.evaluations + Self.params + Self.rejections

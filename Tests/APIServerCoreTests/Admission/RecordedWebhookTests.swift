@@ -6,8 +6,8 @@ import Testing
 
 @testable import APIServerCore
 
-/// Replays the table of answers in section 11 of `Fixtures/registry/extensions.md`. The reasons for
-/// which a call fails on the network are played here, and are met by `Tests/EndToEnd/extensions`.
+/// Replays the table of responses in section 11 of `Fixtures/registry/extensions.md`. Network
+/// failures are simulated here; `Tests/EndToEnd/extensions` tests real ones.
 @Suite struct `Recorded answers of webhooks` {
   private typealias Scenario = WebhookScenario
   private typealias Case = (idea: String, prepare: (Scenario) -> Void)
@@ -105,7 +105,7 @@ import Testing
     ]
   }
 
-  /// The test of `extensions.md` as a whole runs this.
+  /// The test of the entire `extensions.md` calls this.
   func replayRows() throws {
     let rows = try RecordedTable.responseRows(inSection: 11)
     let cases = Self.responses + Self.failures

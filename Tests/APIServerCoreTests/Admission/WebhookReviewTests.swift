@@ -6,7 +6,8 @@ import Testing
 
 @testable import APIServerCore
 
-/// Holds the reviews that webhooks get to those in section 11 of `Fixtures/registry/extensions.md`.
+/// Compares the reviews that webhooks receive with those in section 11 of
+/// `Fixtures/registry/extensions.md`.
 @Suite struct `The reviews that webhooks get` {
   private typealias Scenario = WebhookScenario
   private let scenario: Scenario
@@ -23,7 +24,7 @@ import Testing
     scenario.validating(Scenario.webhook(["rules": Scenario.rules("*/*")]))
   }
 
-  /// Sends a request, and returns the one review that it leads to.
+  /// Sends a request, and returns the single review that it causes.
   private func review(
     _ method: String, _ target: String, _ body: JSONValue? = nil,
     source: SourceLocation = #_sourceLocation
@@ -34,8 +35,8 @@ import Testing
     return scenario.calls.first?.request ?? .null
   }
 
-  /// Expects the members that a row of the table of differences quotes, in the review or else in
-  /// its object. The caller expects what the row says in words.
+  /// Checks the members that a row of the table of differences quotes, in the review or in its
+  /// object. The caller checks the row's prose.
   private func expectQuotes(of title: String, in request: JSONValue?) throws {
     for quote in try RecordedTable.consumeRow(title, inSection: 11).quotes(0)
     where quote.hasPrefix("\"") {
@@ -47,7 +48,7 @@ import Testing
     }
   }
 
-  /// Leaves out what the recording has trimmed, and what differs from run to run.
+  /// Removes the fields that the recording omits or that differ between runs.
   static func trimmed(_ request: JSONValue) -> JSONValue {
     var json = Scenario.merged(request, ["uid": .null, "userInfo": .null]).object ?? JSONObject()
     for side in ["object", "oldObject"] {

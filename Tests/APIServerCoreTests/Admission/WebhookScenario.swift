@@ -6,16 +6,16 @@ import Testing
 
 @testable import APIServerCore
 
-/// A cluster with the namespace `default`, its webhooks and policies, and the server that plays the
-/// webhooks. The names are those of `Fixtures/registry/extensions.md`.
+/// A cluster with the namespace `default`, its webhooks and policies, and a fake webhook server.
+/// The names match `Fixtures/registry/extensions.md`.
 final class WebhookScenario {
   let harness = APIHarness()
   private(set) var server: APIHarnessServer
-  /// These are all calls so far, each with its review's `request`.
+  /// All webhook calls so far, each with its review's `request`.
   private(set) var calls: [(call: OutboundCall, request: JSONValue)] = []
   /// Returns the members of a webhook's `response` for its path and the review's `request`.
   var respond: (String, JSONValue) -> JSONValue = { _, _ in ["allowed": true] }
-  /// If this is set, it answers in place of `respond`.
+  /// If it is set, it is used instead of `respond`.
   var outcome: ((JSONValue) -> OutboundCall.Outcome)?
 
   static let group = "/apis/admissionregistration.k8s.io/v1"
@@ -54,7 +54,7 @@ final class WebhookScenario {
     return ["allowed": true, "patchType": "JSONPatch", "patch": .string(patch)]
   }
 
-  /// Returns `base` with the members of `changes`, of which a null removes one.
+  /// Returns `base` with the members of `changes`. A null removes a member.
   static func merged(_ base: JSONValue, _ changes: JSONValue) -> JSONValue {
     var object = base.object ?? JSONObject()
     for member in changes.object?.members ?? [] {
@@ -65,7 +65,7 @@ final class WebhookScenario {
 
   var paths: [String] { calls.map { String($0.call.target.prefix { $0 != "?" }) } }
 
-  /// These are the annotations of the last request in the audit log.
+  /// The annotations of the last request in the audit log.
   var annotations: JSONValue {
     server.auditEvents.last.flatMap { try? JSONValue(parsing: $0.line()) }?["annotations"] ?? .null
   }
@@ -162,8 +162,8 @@ extension APIResponse {
 }
 
 extension RecordedTable {
-  /// Returns the rows of a section of `extensions.md` that tell an answer: its code, its reason,
-  /// its fields and its message.
+  /// Returns the rows of a section of `extensions.md` that describe a response: its code, reason,
+  /// fields and message.
   static func responseRows(inSection number: Int) throws -> [Row] {
     try extensions.get().rows.filter {
       $0.section.hasPrefix("\(number). ") && $0.cells.count == 4
@@ -172,7 +172,7 @@ extension RecordedTable {
 }
 
 extension RecordedTable.Row {
-  /// Compares an answer's code and reason, and for one of success its warnings.
+  /// Compares a response's code and reason, and its warnings if it succeeded.
   func expectHead(of response: APIResponse) {
     location.markCompared()
     #expect(String(response.code) == cells[0], "\(title): \(response.body)")

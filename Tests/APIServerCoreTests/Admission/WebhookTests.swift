@@ -42,7 +42,7 @@ import Testing
           ? #"{"configuration":"first","webhook":"a.e.example","mutated":false}"# : nil))
   }
 
-  // A kube-apiserver 1.33 gave the answers of the next three tests.
+  // The expected responses of the next three tests come from kube-apiserver 1.33.
   @Test func `may patch the empty members that Go always writes`() {
     let pods: JSONValue = ["rules": Scenario.rules("pods")]
     scenario.mutating(Self.named("a", pods), Self.named("b", pods))
@@ -104,7 +104,7 @@ import Testing
       ("/api/v1/namespaces", ["metadata": ["name": "on", "labels": ["on": "yes"]]], 1),
       ("/api/v1/namespaces/on/pods", Scenario.pod, 1),
       ("/api/v1/nodes", ["metadata": ["name": "n"]], 1),
-      // A lone star leaves subresources out.
+      // A single `*` does not match subresources.
       ("/api/v1/namespaces/on/pods/p/eviction", ["metadata": ["name": "p"]], 0),
     ]
     for (path, body, count) in requests {
@@ -141,15 +141,15 @@ import Testing
         == "admission.k8s.io/v1beta1")
   }
 
-  // MARK: - Attempts
+  // MARK: - Retries
 
-  /// Runs `change` once, just before the store takes the next Txn.
+  /// Runs `change` once, just before the store receives the next Txn.
   private func beforeCommit(_ change: @escaping () -> Void) {
     var pending: (() -> Void)? = change
     scenario.server.beforeCall = { if case .txn = $0 { pending.take()?() } }
   }
 
-  /// Writes a stored object anew, behind the API servers' backs.
+  /// Overwrites a stored object directly, bypassing the API servers.
   private func rewrite(_ key: ObjectKey, _ json: JSONValue) {
     let put = PutRequest(key: StoreKey.object(key).bytes, value: Bytes(json.text()))
     _ = scenario.harness.store.execute(.txn(TxnRequest(success: [RequestOp(request: .put(put))])))
@@ -181,7 +181,7 @@ import Testing
     #expect(scenario.calls.first?.request["uid"] != scenario.calls.last?.request["uid"])
   }
 
-  // MARK: - What a patch can do
+  // MARK: - Patches
 
   @Test func `an injected container gets its defaults and its limits, and is validated`() {
     let limits: JSONValue = [["type": "Container", "default": ["cpu": "1"]]]

@@ -6,7 +6,7 @@ import Testing
 
 @testable import APIServerCore
 
-/// An API server with the namespace `default`, to which a test adds definitions.
+/// An API server with the namespace `default`, to which a test adds CRDs.
 struct CRDCluster {
   static let definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
   let harness = APIHarness()
@@ -15,7 +15,7 @@ struct CRDCluster {
     harness.send("POST", "/api/v1/namespaces", body: ["metadata": ["name": "default"]])
   }
 
-  /// Returns a version that takes any field, with the further members of `more`.
+  /// Returns a version that accepts any field, with the additional members of `more`.
   static func version(_ name: String, storage: Bool = true, _ more: JSONValue = [:]) -> JSONValue {
     let plain: JSONValue = [
       "name": .string(name), "served": true, "storage": .bool(storage),
@@ -32,7 +32,7 @@ struct CRDCluster {
     return ["schema": ["openAPIV3Schema": ["type": "object", "properties": ["spec": spec]]]]
   }
 
-  /// Creates a definition. The plural is the kind's with an `s`, unless `names` has another.
+  /// Creates a CRD. The plural is the kind plus `s`, unless `names` sets it.
   @discardableResult
   func define(
     _ kind: String, group: String = "e.example", names: JSONValue = [:],
@@ -93,7 +93,7 @@ struct CRDCluster {
     harness.send("PATCH", path, fields: ["content-type": Bytes("application/\(type)")], body: body)
   }
 
-  /// Sends a body as it is, with a content type or without.
+  /// Sends a body unchanged, with or without a content type.
   func post(_ path: String, text: String, type: Bytes?) throws -> APIResponse {
     var request = APIRequest(method: "POST", target: path, body: Bytes(text))
     if let type { request.fields.append("content-type", type) }
@@ -112,12 +112,12 @@ extension JSONValue {
   }
 }
 
-/// The rows of one section of `extensions.md` that tell an answer. Each must be checked, or left
-/// out with a reason, before `finish`.
+/// The rows of one section of `extensions.md` that describe a response. Each must be checked, or
+/// skipped with a reason, before `finish`.
 struct RecordedResponses {
   private var rows: [RecordedTable.Row]
 
-  /// Rows ahead of the one whose idea is `first` are another test's.
+  /// Skips the rows before the one titled `first`; another test covers them.
   init(section: Int, from first: String? = nil) throws {
     let all = try RecordedTable.extensions.get().rows.filter {
       $0.section.hasPrefix("\(section). ") && $0.cells.count == 4 && Int($0.cells[0]) != nil
@@ -126,18 +126,18 @@ struct RecordedResponses {
     try #require(!rows.isEmpty)
   }
 
-  /// Says how Keelson's answer differs on purpose from the recorded one.
+  /// An intentional difference between Keelson's response and the recorded one.
   struct Deviation {
     var code: Int?
     var reason: String?
-    /// This part of the row's text does not hold.
+    /// The part of the row's text that does not apply.
     var omitted = ""
   }
 
   var titles: [String] { rows.map(\.title) }
 
-  /// Holds an answer against the first row whose idea begins so. `masks` are parts of its text that
-  /// differ from run to run. A row with a `deviation` does not count as asserted.
+  /// Compares a response with the first row whose title has the given prefix. `masks` are parts of
+  /// the text that differ between runs. A row with a `deviation` does not count as asserted.
   mutating func check(
     _ title: String, _ response: APIResponse, masks: [String] = [], deviation: Deviation? = nil,
     source: SourceLocation = #_sourceLocation

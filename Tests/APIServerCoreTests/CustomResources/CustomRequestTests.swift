@@ -214,7 +214,7 @@ import Testing
   @Test func `have the cells that were recorded`() throws {
     let fraction = try JSONValue(parsing: "1.5")
     let table: Bytes = "application/json;as=Table;g=meta.k8s.io;v=v1"
-    // Each entry has the beginning of a row, and the columns of which that row tells.
+    // Each entry has the start of a row, and the columns that the row describes.
     let rows: [(start: String, columns: [(type: String, path: String)])] = [
       ("string", ["color", "size", "l", "o"].map { ("string", ".spec." + $0) }),
       ("string, path `.spec.l", [("string", ".spec.l[*]"), ("string", ".spec.l[0]")]),
@@ -241,7 +241,7 @@ import Testing
     }
     cluster.define(
       "Col", versions: [Cluster.version("v1", ["additionalPrinterColumns": .array(columns)])])
-    // This many seconds passed from the row's date to the day of the recording.
+    // The seconds from the row's date to the day of the recording.
     let recordedAge: Int64 = 2543 * 86_400
     let spec: JSONValue = [
       "color": "red", "size": 4, "l": ["x", "y"], "o": ["x": "1"], "f": fraction, "b": true,

@@ -8,7 +8,7 @@ import Testing
 
 @testable import APIServerCore
 
-/// The Pool `web` wants its pods at `spec.size.wanted`. Its `spec.replicas` means nothing.
+/// The Pool `web` has its desired size at `spec.size.wanted`. Its `spec.replicas` is unused.
 @Suite struct `The scale subresource of a custom kind` {
   private typealias Cluster = CRDCluster
   private let cluster = CRDCluster()
@@ -28,7 +28,7 @@ import Testing
     return [Cluster.version("v1", ["subresources": subresources])]
   }
 
-  /// Makes the Pool and three ready pods of it, each of which requests 100m.
+  /// Creates the Pool and three ready pods, each of which requests 100m.
   private func createPool(scale: JSONValue? = paths, size: JSONValue = ["wanted": 3]) {
     cluster.define("Pool", versions: Self.versions(scale: scale))
     let pool = cluster.create("Pool", "web", ["spec": ["size": size, "replicas": 9]]).json
@@ -61,7 +61,8 @@ import Testing
 
   // MARK: - Autoscalers
 
-  /// Runs an autoscaler that aims at 50m a pod while each uses 100m, and returns its conditions.
+  /// Runs an autoscaler with a target of 50m per pod while each uses 100m, and returns its
+  /// conditions.
   private func autoscale() throws -> [String] {
     let target: JSONValue = ["type": "Utilization", "averageUtilization": 50]
     let spec: JSONValue = [
@@ -119,7 +120,7 @@ import Testing
 
   private var budget: JSONValue { cluster.get(Self.budgets + "/b").json }
 
-  /// These are the expected, desired and allowed pods.
+  /// The expected pods, the desired healthy pods and the allowed disruptions.
   private var counts: [Int64?] {
     ["expectedPods", "desiredHealthy", "disruptionsAllowed"].map { budget["status"]?[$0]?.int64 }
   }

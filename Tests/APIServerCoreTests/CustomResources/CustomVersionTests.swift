@@ -12,7 +12,7 @@ import Testing
   private let cluster = CRDCluster()
   private var harness: APIHarness { cluster.harness }
 
-  /// Returns an object as the store has it.
+  /// Returns an object as it is stored.
   private func stored(_ path: String) throws -> JSONValue {
     try JSONValue(
       parsing: try #require(harness.store.keys(under: Bytes("/registry/\(path)")).first).value)
@@ -101,7 +101,7 @@ import Testing
 
   // MARK: - Webhooks
 
-  /// Keeps the reviews that it is sent. Version v1 has `spec.a` where v2 has `spec.b`.
+  /// A conversion webhook that records its reviews. Version v1 has `spec.a` where v2 has `spec.b`.
   private final class Webhook {
     var calls: [OutboundCall] = []
     var corrupt: (JSONValue) -> JSONValue = { $0 }

@@ -6,8 +6,8 @@ import Testing
 
 @testable import APIServerCore
 
-/// Replays the tables of section 1 of `extensions.md`. The harness's clock stands still, so what is
-/// expected here has come no later than a row says.
+/// Replays the tables of section 1 of `extensions.md`. The harness's clock does not advance, so
+/// every expected state is reached no later than its row states.
 struct RecordedLifecycle {
   private typealias Cluster = CRDCluster
   private static let name = "lifes.e.example"
@@ -20,7 +20,7 @@ struct RecordedLifecycle {
     try RecordedTable.consumeRow(title, inSection: 1)
   }
 
-  /// Returns the condition of which a row tells, in the form of `CRDCluster.conditions`.
+  /// Returns the condition that a row describes, in the format of `CRDCluster.conditions`.
   private static func condition(in row: RecordedTable.Row) throws -> String {
     let found = try #require(row.cells[0].firstMatch(of: /(\w+ True), (\w+), `([^`]*)`/))
     return "\(found.1) \(found.2) \(found.3)"

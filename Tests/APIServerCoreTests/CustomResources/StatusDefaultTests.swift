@@ -3,7 +3,7 @@ import Testing
 
 @testable import APIServerCore
 
-/// Gateway API's kinds tell by such a default that no controller has seen an object yet.
+/// Gateway API kinds use such a default to show that no controller has seen an object yet.
 @Suite struct `The default of a custom status` {
   @Test func `is in the answer to a create, in a get and in a list`() {
     let cluster = CRDCluster()

@@ -7,7 +7,7 @@ import Testing
 
 @testable import APIServerCore
 
-/// The cluster has the flow schemas and priority levels that a fresh Kubernetes was recorded with.
+/// The cluster has the flow schemas and priority levels recorded from a new Kubernetes cluster.
 @Suite struct `Flow control` {
   private let scenario = RBACScenario()
   private var harness: APIHarness { scenario.harness }
@@ -31,7 +31,7 @@ import Testing
     scenario.bindCluster("all", to: RBACScenario.group("system:authenticated"))
   }
 
-  /// Its calls of the store wait, so that requests keep their seats.
+  /// Starts a server whose store calls are held, so that requests keep their seats.
   private func heldServer(seats: Int) -> APIHarnessServer {
     let server = harness.startServer { $0.seats = seats }
     server.holds = { _ in true }
@@ -98,7 +98,8 @@ import Testing
   @Test func `a level borrows what others lend, and they still have their own seats`() {
     let server = heldServer(seats: 245)
     for _ in 0..<200 { _ = server.begin("GET", Self.maps, user: .alice) }
-    // It owns 20, and is lent 10 of node-high, 10 of system, 20 and 90 of the workloads' levels.
+    // The level owns 20 seats, and borrows 10 from node-high, 10 from system, and 20 and 90 from
+    // the workload levels.
     #expect(metric("current_executing_requests", "global-default", of: server) == 150)
     for _ in 0..<40 { _ = server.begin("GET", Self.maps, user: Self.node) }
     #expect(metric("current_executing_requests", "system-nodes", of: server) == 30)
@@ -140,7 +141,7 @@ import Testing
     #expect(server.send("GET", Self.maps + "/m1", user: .alice).code == 200)
   }
 
-  /// Steps a core by hand, so that nothing answers what it asks.
+  /// Steps a core manually, so that its effects get no responses.
   private func step(_ core: inout APICore, _ events: [APICore.Event]) -> [APICore.Effect] {
     var effects: [APICore.Effect] = []
     core.step(events, at: harness.moment, into: &effects)
@@ -203,7 +204,8 @@ import Testing
       events = [.tick]
     }
     #expect(ended == 10 && longest <= 2 * ListStream.sliceBytesMax)
-    // Side by side, ten lists of five slices would take 40 turns before the first one begins.
+    // If all ran concurrently, ten lists of five slices would take 40 iterations before the first
+    // is sent.
     #expect(started.first?.turn ?? .max < 25 && started.prefix(5).contains { $0.number == 9 })
   }
 

@@ -3,7 +3,8 @@ import Testing
 @testable import APIServerCore
 
 @Suite struct `Time sharing` {
-  /// Each request has endless work. Returns whose slice each turn was.
+  /// Runs iterations in which each request has unlimited work. Returns the request that got each
+  /// slice.
   private func runIterations(
     _ count: Int, _ claims: [TimeSharing.Claim], _ sharing: inout TimeSharing
   ) -> [Int] {

@@ -7,8 +7,8 @@ import Testing
 
 @testable import APIServerCore
 
-/// Whatever clients send: every request is answered, and what is in the store afterwards is such
-/// that the registry would take it again.
+/// Whatever clients send, every request gets a response, and every stored object would pass
+/// validation again.
 @Suite struct `An API server among mad clients` {
   private static let requestsPerSeed = 60
 
@@ -35,7 +35,7 @@ import Testing
       let request = mutation.request()
       let id = harness.server.begin(request)
       sent.append((id, request))
-      // Whatever it was answered.
+      // The stored objects must be valid regardless of the response.
       for object in written.drain(from: harness) { ObjectCheck.check(object, "seed \(seed)") }
       if mutation.chance(1, in: 10) { harness.advance(.milliseconds(300)) }
     }
@@ -69,7 +69,7 @@ import Testing
     #expect(codes.isSuperset(of: [200, 201, 400, 404, 415, 422]))
   }
 
-  /// Sound bodies are taken, and the others are refused by what is wrong with them.
+  /// Valid bodies are accepted, and the others are rejected with the matching error.
   @Test func `the mad clients get protobuf written`() {
     var codes: [Int: Int] = [:]
     for seed in UInt64(0)..<6 {

@@ -1,6 +1,6 @@
 import JSON
 
-/// Good objects of many kinds, to be spoilt.
+/// Valid objects of many kinds, as seeds for mutation.
 enum FuzzObjects {
   static let names = ["x1", "x2", "x3", "w"]
 

@@ -8,9 +8,9 @@ import Testing
 @testable import ObjectRules
 @testable import Schemas
 
-/// What every object in the store is to be like.
+/// The invariants of every object in the store.
 enum ObjectCheck {
-  /// It decodes, and the registry would take it as it is.
+  /// Checks that the object decodes and passes validation unchanged.
   static func check(
     _ object: StoredObject, _ context: String, source: SourceLocation = #_sourceLocation
   ) {
@@ -36,7 +36,7 @@ enum ObjectCheck {
   }
 }
 
-/// Which objects have been written since one asked last.
+/// Tracks the objects that were written since the last call.
 struct WrittenObjects {
   private var revision: Int64 = 0
 
@@ -49,10 +49,10 @@ struct WrittenObjects {
 }
 
 extension APIHarness {
-  /// Every API object that the store has.
+  /// All API objects in the store.
   var objects: [StoredObject] { objects(since: 0) }
 
-  /// Those that were written at a revision or later.
+  /// Returns the objects that were written at `revision` or later.
   func objects(since revision: Int64) -> [StoredObject] {
     let range = store.execute(
       .range(

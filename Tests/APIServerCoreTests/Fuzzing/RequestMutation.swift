@@ -7,13 +7,13 @@ import Testing
 
 @testable import APIServerCore
 
-/// Seeds of fuzzed cores: 50, or what `KEELSON_FUZZ_SEEDS` says (`.ci/whole`: 1,000).
+/// The fuzzing seeds: 50, or the count in `KEELSON_FUZZ_SEEDS` (1,000 in `.ci/whole`).
 let fuzzSeeds: Range<UInt64> = {
   let text = ProcessInfo.processInfo.environment["KEELSON_FUZZ_SEEDS"] ?? "50"
   return 0..<(UInt64(text) ?? 50)
 }()
 
-/// Requests of clients that are mad, mistaken or hostile, some of them right.
+/// Generates random requests: malformed, mistaken or hostile ones, and some valid ones.
 struct RequestMutation {
   var random: PRNG
 
@@ -203,7 +203,7 @@ struct RequestMutation {
     return pointer
   }
 
-  /// What a patch has of an object: some of its members.
+  /// Returns a random subset of an object's members, for a patch.
   private mutating func part(of value: JSONValue) -> JSONValue {
     guard case .object(let object) = value else { return value }
     var part = JSONObject()
@@ -254,7 +254,7 @@ struct RequestMutation {
     "10.0.0.1", "kubernetes.io/x", "2001:db8::1/64", "*/5 * * * *",
   ]
 
-  /// With something in it replaced, removed or doubled.
+  /// Returns the value with random parts replaced, removed or duplicated.
   mutating func mutated(_ value: JSONValue, times: Int) -> JSONValue {
     var value = value
     for _ in 0..<times { value = mutated(value, depth: 0) }
@@ -281,7 +281,7 @@ struct RequestMutation {
     }
   }
 
-  /// In blocks, or each field in JSON's way.
+  /// Encodes the value as block YAML, or with each field in JSON syntax.
   private mutating func yaml(_ value: JSONValue) -> [UInt8] {
     let lines = value.members.map { "\($0.name): \($0.value.text())\n" }.joined()
     let text = Array((chance(1, in: 2) ? value.yaml : lines).utf8)
@@ -293,7 +293,7 @@ struct RequestMutation {
     return chance(1, in: 12) ? corrupt(text) : text
   }
 
-  /// One to eight damages of bytes.
+  /// Applies a few random byte-level corruptions.
   mutating func corrupt(_ input: [UInt8]) -> [UInt8] {
     var bytes = input
     for _ in 0..<random.below(8) {
@@ -333,7 +333,7 @@ extension JSONValue {
 }
 
 extension Kind {
-  /// What a manifest says that it is.
+  /// Looks up the kind that a manifest specifies.
   init(of object: JSONValue) {
     let kind = Kind.stored(
       apiVersion: object["apiVersion"]?.string ?? "", name: object["kind"]?.string ?? "")

@@ -3,7 +3,8 @@ import JSON
 import Objects
 import Protobuf
 
-/// Bodies in protobuf: sound ones of objects that make no sense, and messages that no codec writes.
+/// Generates protobuf bodies: well-formed encodings of invalid objects, and messages that no
+/// encoder would write.
 extension RequestMutation {
   mutating func protobuf(_ object: JSONValue) -> Bytes {
     let wellFormed = encoded(object)
@@ -21,7 +22,7 @@ extension RequestMutation {
     }
   }
 
-  /// By our codec; what cannot be encoded is encoded without what was mutated in it.
+  /// Encodes the object with Keelson's encoder, dropping members until that succeeds.
   private mutating func encoded(_ object: JSONValue) -> Bytes {
     var members = object.object ?? JSONObject()
     while true {
@@ -34,8 +35,7 @@ extension RequestMutation {
     }
   }
 
-  /// The object's fields among those that do not belong there: before and behind, again and in each
-  /// other.
+  /// Encodes the object's fields with foreign, repeated and nested fields before and after them.
   private mutating func wire(_ object: JSONValue) -> Bytes {
     let apiVersion = object["apiVersion"]?.string ?? ""
     let kind = object["kind"]?.string ?? ""
@@ -44,7 +44,7 @@ extension RequestMutation {
     // metadata is the first field of every object.
     if chance(1, in: 2) { buffer.write(bytes: metadata(), field: 1) }
     buffer.write(raw(of: encoded(object)))
-    // A singular field that comes again, and fields that are unknown or of other types.
+    // A repeated singular field, and fields that are unknown or have the wrong type.
     if chance(1, in: 2) { buffer.write(bytes: metadata(), field: 1) }
     for _ in 0..<random.below(4) { field(into: &buffer, depth: 2) }
     return ProtobufObject.enveloped(buffer.take(), apiVersion: apiVersion, kind: kind)
@@ -104,11 +104,11 @@ extension RequestMutation {
     case 4: buffer.write(bytes: Bytes([0xFF, 0xFE, 0x80]), field: number)
     case 5 where depth < 6: buffer.write(bytes: message(depth: depth + 1), field: number)
     case 6:
-      // A length that no body has, or that does not fit.
+      // A length that exceeds the body or overflows.
       buffer.write(varint: UInt64(number) << 3 | 2)
       buffer.write(varint: pick([1 << 20, 1 << 31, 1 << 62, .max]))
     case 7:
-      // Groups, and types that there are not.
+      // Groups and invalid wire types.
       buffer.write(varint: UInt64(number) << 3 | pick([3, 4, 6, 7]))
     default:
       var inner = Bytes()

@@ -7,32 +7,32 @@ import Testing
 
 @testable import APIServerCore
 
-/// API servers in front of one store, on one clock, without sockets.
+/// Runs API servers against one store and one simulated clock, without sockets.
 ///
 ///     let harness = APIHarness()
-///     let made = harness.send("POST", "/api/v1/namespaces", body: ["kind": "Namespace", ...])
+///     let created = harness.send("POST", "/api/v1/namespaces", body: ["kind": "Namespace", ...])
 ///     let watch = harness.begin("GET", "/api/v1/pods?watch=true")
 ///     harness.frames(of: watch)
 final class APIHarness {
   let store = InMemoryStore()
   private(set) var servers: [APIHarnessServer] = []
   private(set) var now = Instant(nanoseconds: 1_000_000_000)
-  /// 2024-01-02T03:04:05Z at the start.
+  /// The initial time, 2024-01-02T03:04:05Z.
   static let epoch: Int64 = 1_704_164_645_000
-  /// What service account tokens have been signed, by token.
+  /// The claims of the signed service account tokens, by token.
   var tokens: [String: Bytes] = [:]
-  /// The agents' answers by node, and the nodes that were asked last.
+  /// The usage that each node's agent reports, and the nodes that were queried last.
   var usage: [String: NodeUsage] = [:]
   var queriedAgents: [String] = []
-  /// Plays the servers that the API server calls.
+  /// Simulates the external servers that the API server calls.
   var externalServer: (OutboundCall) -> OutboundCall.Outcome = { _ in .failed("connection refused")
   }
-  /// Plays the check of a foreign token by JWKs, and the server's files.
+  /// Simulates the verification of an OIDC token with JWKs, and the server's files.
   var check: (_ token: String, _ keys: [Bytes]) -> Bytes? = { _, _ in nil }
   var files: [String: Bytes] = [:]
   private var started: UInt64 = 0
 
-  /// Starts the first server and lets it fill its view.
+  /// Starts the first server and waits until its view is populated.
   init(settings: APISettings = APISettings()) {
     _ = startServer(settings: settings)
   }
@@ -42,7 +42,7 @@ final class APIHarness {
       instant: now, wall: WallTime(milliseconds: Self.epoch + now.nanoseconds / 1_000_000 - 1000))
   }
 
-  /// The first one that is alive.
+  /// The first running server.
   var server: APIHarnessServer {
     guard let server = servers.first(where: \.isAlive) else {
       preconditionFailure("no server is alive")
@@ -68,8 +68,8 @@ final class APIHarness {
 
   // MARK: - Requests
 
-  /// Sends to the first server and gives its whole answer; a request that has none is a failed
-  /// test.
+  /// Sends a request to the first server and returns its complete response. The test fails if there
+  /// is none.
   @discardableResult
   func send(
     _ method: String, _ target: String, user: ClientCertificate? = .administrator,
@@ -78,7 +78,7 @@ final class APIHarness {
     server.send(method, target, user: user, fields: fields, body: body)
   }
 
-  /// Sends to the first server; the answer may take time, or be a watch.
+  /// Starts a request on the first server. The response may arrive later, or be a watch.
   func begin(
     _ method: String, _ target: String, user: ClientCertificate? = .administrator,
     fields: HeaderFields = HeaderFields(), body: JSONValue? = nil
@@ -86,12 +86,12 @@ final class APIHarness {
     server.begin(method, target, user: user, fields: fields, body: body)
   }
 
-  /// What a watch of the first server has sent, oldest first.
+  /// Returns the frames that a watch on the first server has sent, oldest first.
   func frames(of id: RequestID) -> [JSONValue] { server.frames(of: id) }
 
   // MARK: - Time
 
-  /// Lets everything happen that happens at this time.
+  /// Runs until nothing is left to do at the current time.
   func runUntilIdle() {
     var rounds = 0
     while true {
@@ -108,7 +108,7 @@ final class APIHarness {
     }
   }
 
-  /// Time passes, from one thing due to the next.
+  /// Advances the clock, stopping at each timer.
   func advance(_ duration: Duration) {
     let end = now + duration
     runUntilIdle()
@@ -122,7 +122,7 @@ final class APIHarness {
   }
 }
 
-/// One API server: what its core asks is carried out, unless the test holds it.
+/// One simulated API server. It performs the core's effects unless the test holds them.
 final class APIHarnessServer {
   unowned let harness: APIHarness
   let stream: UInt64
@@ -133,21 +133,21 @@ final class APIHarnessServer {
   private(set) var notes: [LogMessage] = []
   private(set) var auditEvents: [AuditEvent] = []
   private(set) var hasStopped = false
-  /// Answers and parts of answers, by request.
+  /// The responses and response parts, by request.
   private(set) var responses: [RequestID: APIResponse] = [:]
   private(set) var heads: [RequestID: APIResponse] = [:]
   private(set) var bodies: [RequestID: [Bytes]] = [:]
   private(set) var ended: Set<RequestID> = []
-  /// Of those, the ones that were cut off.
+  /// The responses that were aborted.
   private(set) var aborted: Set<RequestID> = []
   private(set) var forwarded: [RequestID: AgentRequest] = [:]
   private(set) var delegated: [RequestID: ExtensionCall] = [:]
   private(set) var pageRequests: [RequestID: DashboardRequest] = [:]
   private(set) var addedFields: [RequestID: HeaderFields] = [:]
   private(set) var proxied: [RequestID: ProxyRequest] = [:]
-  /// Calls that it has made of the store.
+  /// The store calls that the server has made.
   private(set) var calls: [StoreCall] = []
-  /// Deliveries of its watch wait while this is set.
+  /// While it is true, watch deliveries are held back.
   var holdsDeliveries = false {
     didSet {
       guard !holdsDeliveries else { return }
@@ -155,9 +155,9 @@ final class APIHarnessServer {
       heldDeliveries = []
     }
   }
-  /// Which calls are not sent now; `release` sends them.
+  /// Selects the calls to hold back. `release` sends them.
   var holds: (StoreCall) -> Bool = { _ in false }
-  /// Called before a call is carried out: somebody else may write first.
+  /// Runs before each store call, so that a test can write first.
   var beforeCall: (StoreCall) -> Void = { _ in }
   private var heldDeliveries: [APICore.Event] = []
   private var heldCalls: [(StoreCallID, StoreCall)] = []
@@ -186,7 +186,7 @@ final class APIHarnessServer {
     return response
   }
 
-  /// A body's content-type is JSON unless the fields say another.
+  /// Starts a request. The content type of a body is JSON unless `fields` sets it.
   func begin(
     _ method: String, _ target: String, user: ClientCertificate? = .administrator,
     fields: HeaderFields = HeaderFields(), body: JSONValue? = nil
@@ -209,7 +209,7 @@ final class APIHarnessServer {
     return id
   }
 
-  /// As by a client that takes the first bytes of the answer and no more.
+  /// Starts a request whose client stops reading after the first bytes of the response.
   func beginUnread(_ request: APIRequest) -> RequestID {
     nextRequest += 1
     let id = RequestID(nextRequest)
@@ -218,7 +218,7 @@ final class APIHarnessServer {
     return id
   }
 
-  /// The answer in parts that has ended, as one.
+  /// Returns a finished streamed response as one response.
   func completeResponse(_ id: RequestID) -> APIResponse? {
     guard ended.contains(id), var response = heads[id] else { return nil }
     response.body = joined(id)
@@ -239,7 +239,7 @@ final class APIHarnessServer {
     }
   }
 
-  /// Forgets what a watch has sent so far.
+  /// Discards the frames that a watch has sent so far.
   func clear(_ id: RequestID) { bodies[id] = nil }
 
   func inject(_ event: APICore.Event) {
@@ -249,13 +249,13 @@ final class APIHarnessServer {
 
   // MARK: - Faults
 
-  /// As by SIGKILL: its store watches end, its clients' connections break.
+  /// Simulates SIGKILL: the server's store watches end and its client connections break.
   func kill() {
     isAlive = false
     harness.store.close(stream: stream)
   }
 
-  /// Its watch is resumed behind a compaction: what was held never comes.
+  /// Simulates a watch that resumes after a compaction: the held deliveries are lost.
   func loseHeldDeliveries(oldest: Int64) {
     heldDeliveries = []
     holdsDeliveries = false
@@ -265,7 +265,7 @@ final class APIHarnessServer {
     harness.runUntilIdle()
   }
 
-  /// The calls that were held are sent now.
+  /// Sends the held calls.
   func release() {
     let released = heldCalls
     heldCalls = []
@@ -275,7 +275,7 @@ final class APIHarnessServer {
 
   enum Order { case before, after }
 
-  /// The held calls' answers and the held deliveries come in one step.
+  /// Delivers the responses to the held calls and the held deliveries in one step.
   func completeHeldCalls(andDeliver order: Order) {
     if order == .before { holdsDeliveries = false }
     let completed = heldCalls
@@ -285,7 +285,7 @@ final class APIHarnessServer {
     harness.runUntilIdle()
   }
 
-  /// The calls that were held end without anybody knowing how.
+  /// Ends the held calls with an unknown outcome.
   func loseHeldCalls() {
     for (id, _) in heldCalls { inbox.append(.store(.completed(id, .unknown))) }
     heldCalls = []
@@ -301,7 +301,7 @@ final class APIHarnessServer {
     if holdsDeliveries { heldDeliveries.append(event) } else { inbox.append(event) }
   }
 
-  /// One step with all that came. False where there was nothing.
+  /// Runs one step with all pending events. Returns false if there were none.
   func runStep() -> Bool {
     guard isAlive else { return false }
     if let due = wakeAt, due <= harness.now {
@@ -363,7 +363,7 @@ final class APIHarnessServer {
     inbox.append(.store(.completed(id, harness.store.execute(call))))
   }
 
-  /// Signs with a number instead of a key, and knows again what it signed.
+  /// Simulates the shell. Tokens are numbered instead of signed, and are verified by lookup.
   private func handleShellRequest(_ request: ShellRequest) -> ShellResponse {
     switch request {
     case .verify(let token): return .verified(claims: harness.tokens[token])
@@ -387,13 +387,13 @@ final class APIHarnessServer {
 }
 
 extension ClientCertificate {
-  /// May do everything.
+  /// A user with all permissions.
   static let administrator = ClientCertificate(
     commonName: "admin", organizations: ["system:masters"])
 }
 
 extension APIResponse {
-  /// The body as JSON; an empty object where it is none.
+  /// The body as JSON. If it is invalid, the test fails and this is an empty object.
   var json: JSONValue {
     do throws(JSONError) { return try JSONValue(parsing: body) } catch {
       Issue.record("the body is no JSON: \(body)")

@@ -7,10 +7,10 @@ import ReconcilerRuntimeCore
 import Registry
 import Testing
 
-/// Runs a reconciler on the store of an `APIHarness`. It sees only the collections that it names,
-/// and plans only the keys that their changes and its own timers wake.
+/// Runs a reconciler on the store of an `APIHarness`. It sees only the collections that it
+/// declares, and reconciles only the keys that changes and its own timers enqueue.
 final class HarnessReconciler {
-  /// The metrics API answers every question with this.
+  /// The metrics API's response to every query.
   var usage = UsageResponse.Outcome.measured([])
   private let harness: APIHarness
   private let reconciler: any Reconciler
@@ -25,7 +25,7 @@ final class HarnessReconciler {
     self.harness = harness
   }
 
-  /// Plans and writes until nothing is left to do at this time.
+  /// Reconciles and writes until nothing is left to do at the current time.
   func runUntilIdle() throws {
     queue += timers.filter { $0.due <= harness.now }.map(\.key)
     timers.removeAll { $0.due <= harness.now }
@@ -66,7 +66,7 @@ final class HarnessReconciler {
     if let wait = plan.requeueAfter { timers.append((harness.now + wait, key)) }
     let registry = ObjectRegistry(writer: reconciler.name)
     for step in plan.steps {
-      // Nobody else writes meanwhile, so the compares would hold.
+      // There are no concurrent writers, so the compares would succeed.
       for write in try registry.transaction(for: step, in: view, context: &context).writes {
         switch write {
         case .put(let key, let value), .putEvent(let key, let value):

@@ -3,8 +3,8 @@ import EtcdAPI
 import KVStore
 import Protobuf
 
-/// The real key space of one store member, without Raft and sockets: every call is carried out at
-/// once, and watches tell what happened.
+/// The real key space of one store member, without Raft or sockets. Every call is executed
+/// immediately, and watches report the changes.
 final class InMemoryStore {
   private static let member = NodeID(1)
   private static let header = ResponseHeader(clusterID: 1, memberID: 1, raftTerm: 1)
@@ -55,17 +55,17 @@ final class InMemoryStore {
     return try RequestCheck.decode(buffer.bytes)
   }
 
-  /// What a key holds now.
+  /// The current value of a key.
   subscript(key: Bytes) -> KeyValue? {
     do throws(KVError) { return try range(RangeRequest(key: key)).kvs.first } catch { return nil }
   }
 
-  /// Every key below a prefix, in their order.
+  /// Returns all keys with a prefix, in order.
   func keys(under prefix: Bytes) -> [KeyValue] {
     do throws(KVError) { return try range(RangeRequest(prefix: prefix)).kvs } catch { return [] }
   }
 
-  /// A write by somebody else.
+  /// Writes a key as another client would.
   func put(_ key: Bytes, _ value: Bytes) {
     _ = execute(
       .txn(TxnRequest(success: [RequestOp(request: .put(PutRequest(key: key, value: value)))])))
@@ -76,7 +76,7 @@ final class InMemoryStore {
       .txn(TxnRequest(success: [RequestOp(request: .deleteRange(DeleteRangeRequest(key: key)))])))
   }
 
-  /// History before `revision` is gone.
+  /// Discards the history before `revision`.
   func compact(_ revision: Int64) {
     do throws(KVError) {
       let _: CompactionResponse = try apply(.compact, CompactionRequest(revision: revision))
@@ -86,7 +86,7 @@ final class InMemoryStore {
     while space.isCompacting { space.compactSlice(bytesMax: 1 << 20) }
   }
 
-  /// Leases that are due end.
+  /// Advances the clock and expires the leases that are due.
   func advance(_ duration: Duration) {
     milliseconds += UInt64(duration.milliseconds)
     now = now + duration
@@ -117,7 +117,7 @@ final class InMemoryStore {
 
   // MARK: - Watches
 
-  /// `stream` is one API server's; its watches have the numbers that it gave them.
+  /// Creates a watch. `stream` identifies one API server, which chooses its own watch IDs.
   func watch(_ id: StoreWatchID, _ request: WatchCreateRequest, stream: UInt64) {
     var request = request
     request.watchID = Int64(id.number)
@@ -138,8 +138,8 @@ final class InMemoryStore {
       header: Self.header, into: &output)
   }
 
-  /// What every stream is told, in order. Progress of a whole stream is told to `progressing`, its
-  /// watches.
+  /// Returns the pending deliveries of all streams, in order. A stream's progress notification goes
+  /// to each watch that `progressing` returns.
   func deliveries(
     progressing: (UInt64) -> [StoreWatchID]
   ) -> [(stream: UInt64, StoreWatchID, StoreDelivery)] {

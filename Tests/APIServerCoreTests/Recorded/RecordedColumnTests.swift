@@ -6,8 +6,8 @@ import Testing
 
 @testable import APIServerCore
 
-/// Every table of `columns.json` as the whole server sends it: its columns, and the row of each
-/// object that was recorded.
+/// Compares every table in `columns.json` with the complete server's response: its columns, and the
+/// row of each recorded object.
 @Suite struct `Each recorded table` {
   /// Tables that no test asserts, and why.
   private static let skipped = [
@@ -16,18 +16,18 @@ import Testing
   ]
 
   fileprivate struct Table: Sendable, CustomTestStringConvertible {
-    /// `apps/v1 deployments`
+    /// The API version and resource, such as `apps/v1 deployments`.
     let name: String
     /// `columns` and `sampleRows`, as they were recorded.
     let recorded: JSONValue
-    /// Objects such as the recorded ones were.
+    /// Objects that are equivalent to the recorded ones.
     let objects: [JSONValue]
 
     var testDescription: String { name }
     var columns: [JSONValue] { recorded["columns"]?.array ?? [] }
     var rows: [[JSONValue]] {
       (recorded["sampleRows"]?.array ?? []).map { row in
-        // kube-apiserver sends IPAddresses a third cell that no column is for.
+        // For IPAddresses, kube-apiserver sends a third cell that has no column.
         Array((row["cells"]?.array ?? []).prefix(columns.count))
       }
     }
@@ -61,7 +61,7 @@ import Testing
     }
     let rows = asserted.reduce(0) { $0 + $1.rows.count }
     print("columns.json: \(tables.count) tables, \(asserted.count) asserted, \(rows) rows asserted")
-    // What is kept can be shown.
+    // Every stored kind must have a table.
     let storedKinds = Set(Kind.all.map { "\($0.apiVersion) \($0.plural)" })
     #expect(storedKinds.subtracting(asserted.map(\.name)).sorted() == [])
   }
@@ -93,7 +93,7 @@ import Testing
     }
   }
 
-  /// Past the API, because a status and a time of birth are not a writer's to say.
+  /// Writes directly to the store, because a client cannot set the status or the creation time.
   private func put(
     _ input: JSONValue, of table: Table, _ plural: String, in harness: APIHarness
   ) throws {
@@ -105,7 +105,7 @@ import Testing
     meta["name"] = .string(name)
     meta["uid"] = .string("uid-of-\(name)")
     if kind.isNamespaced { meta["namespace"] = "c" }
-    // As old as the recorded object was.
+    // Gives the object the age of the recorded one.
     let age = table.index(of: "Age").flatMap { row[$0].string } ?? "3s"
     meta["creationTimestamp"] =
       table.index(of: "Created At").map { row[$0] }
@@ -118,7 +118,7 @@ import Testing
     harness.store.put(StoreKey.object(key).bytes, Bytes(JSONValue.object(object).text()))
   }
 
-  /// `ago:3` stands for the time three seconds before now.
+  /// Replaces placeholders such as `ago:3` with the time that many seconds before `now`.
   private static func resolvingTimes(_ value: JSONValue, _ now: WallTime) -> JSONValue {
     switch value {
     case .string(let text) where text.hasPrefix("ago:"):

@@ -2,9 +2,9 @@ import Base
 import Testing
 
 /// Replays the tables of sections 1 to 12 of `Fixtures/registry/extensions.md`, and counts their
-/// rows. A row counts as asserted only if a replay has compared it in this very run.
+/// rows. A row counts as asserted only if a replay has compared it in this run.
 @Suite struct `The recording of extensions` {
-  /// These rows are not asserted as they stand. Each is named by its section and its first cell.
+  /// The rows that are not asserted as written, by section and first cell.
   private static let listed: [(section: Int, ideas: [String], reason: String)] = [
     (
       1, ["10–30 ms"],
@@ -73,8 +73,8 @@ import Testing
     func has(_ title: String) -> Bool { text.hasPrefix("| \(title) |") }
   }
 
-  /// Returns every line of a table but its head. It shares no parser with the replays, so that a
-  /// row which they overlook is counted all the same.
+  /// Returns every table line except the headers. It shares no parser with the replays, so that
+  /// rows they miss are still counted.
   private static func rows(of file: String, section first: Int) -> [Row] {
     let lines = SchemaRow.lines(of: file)
     var section = first

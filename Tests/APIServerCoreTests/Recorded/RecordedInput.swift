@@ -6,8 +6,7 @@ import Testing
 
 @testable import APIServerCore
 
-/// What a row's server was sent: the requests that led there, and the one whose answer was written
-/// down.
+/// The requests of a recorded row: the setup requests, and the one whose response was recorded.
 struct RecordedInput: Sendable, CustomTestStringConvertible {
   let title: String
   let json: JSONValue
@@ -25,11 +24,11 @@ struct RecordedInput: Sendable, CustomTestStringConvertible {
   }
 }
 
-/// A cluster as the recordings found it: the namespace `v`, `vt` that is being deleted, one service
-/// account; no controllers run.
+/// A cluster in the state of the recordings: the namespace `v`, the terminating namespace `vt`, one
+/// service account, and no controllers.
 struct RecordedCluster {
   let harness: APIHarness
-  /// What the last list said of itself: `«revision»` and `«continue»` of the next requests.
+  /// The last list's metadata, which replaces `«revision»` and `«continue»` in later requests.
   private var revision = ""
   private var token = ""
 
@@ -52,7 +51,7 @@ struct RecordedCluster {
     #expect(harness.send("DELETE", "/api/v1/namespaces/vt").code == 200)
   }
 
-  /// Sends what led to the row, which must be accepted, and then the row's request.
+  /// Sends the setup requests, which must succeed, and then the row's request.
   mutating func response(to input: RecordedInput) throws -> APIResponse {
     for step in input.before {
       let response = try perform(step)
@@ -62,7 +61,7 @@ struct RecordedCluster {
     return try perform(input.send)
   }
 
-  /// What a watch told at once.
+  /// Returns the status and the initial frames of the row's watch.
   mutating func frames(of input: RecordedInput) throws -> (head: Int, frames: [JSONValue]) {
     for step in input.before { recordListMetadata(try perform(step), of: step) }
     let id = harness.server.begin(try request(input.send))
@@ -87,7 +86,7 @@ struct RecordedCluster {
     default: break
     }
     let id = harness.server.begin(try request(step))
-    // A list of a revision to come waits.
+    // A list at a future revision waits.
     if harness.server.responses[id] == nil { harness.advance(.seconds(5)) }
     return try #require(harness.server.responses[id] ?? harness.server.completeResponse(id))
   }
@@ -140,7 +139,8 @@ struct RecordedCluster {
     return Bytes(body.text())
   }
 
-  /// `a×64` is 64 letters a; `{"«times»": 9, "of": x}` is nine elements x.
+  /// Expands the shorthand: `a×64` is 64 letters a, and `{"«times»": 9, "of": x}` is nine elements
+  /// x.
   static func expanded(_ value: JSONValue) -> JSONValue {
     switch value {
     case .null, .bool, .number: return value

@@ -24,14 +24,14 @@ private let skipped: [String: String] = [
     "expressions are not evaluated",
 ]
 
-/// Causes that a row tells and Keelson does not, and why.
+/// The causes in a row that Keelson does not report, and why.
 private let skippedCauses: [String: String] = [
   "Forbidden: sendInitialEvents is forbidden for watch unless the WatchList feature gate is enabled":
     "watches of Keelson begin with what there is, where they are asked to"
 ]
 
-/// Every row of `validation.md` by the whole server: status, reason, message, details, each cause
-/// and each warning.
+/// Replays every row of `validation.md` against the complete server, and checks the status, reason,
+/// message, details, causes and warnings.
 @Suite struct `Each recorded answer` {
   private struct Case: Sendable, CustomTestStringConvertible {
     let row: RecordedTable.Row
@@ -121,12 +121,12 @@ private let skippedCauses: [String: String] = [
     for path in absent { #expect(json.at(RecordedPath(path.string ?? "")) == nil, "\(path)") }
   }
 
-  /// The harness's time some seconds after its start.
+  /// Returns the harness's time `seconds` after its start.
   private func cluster(at seconds: Int64) -> String {
     WallTime(milliseconds: APIHarness.epoch + seconds * 1000).rfc3339
   }
 
-  // MARK: - Refused
+  // MARK: - Rejected
 
   private func check(
     _ status: JSONValue, _ reason: String, _ row: RecordedTable.Row, _ input: RecordedInput
@@ -165,7 +165,7 @@ private let skippedCauses: [String: String] = [
     }
   }
 
-  /// Fields, causes and the message that names them.
+  /// Checks the fields, the causes and the message that lists them.
   private func check(
     causes status: JSONValue, fields: [String], _ row: RecordedTable.Row, _ input: RecordedInput
   ) throws {
@@ -181,7 +181,7 @@ private let skippedCauses: [String: String] = [
       #expect(text.matches(found), "\(found) for \(text)")
     }
     try checkName(status, of: input)
-    // The message says each text once.
+    // The message contains each text once.
     var texts: [String] = []
     for cause in causes {
       let text = "\(cause["field"]?.string ?? ""): \(cause["message"]?.string ?? "")"
@@ -200,22 +200,23 @@ private let skippedCauses: [String: String] = [
     skippedCauses.keys.contains { cause.hasSuffix($0) }
   }
 
-  /// What is wrong is said of the object that was sent, by its name, kind and group; of the options
-  /// where those are.
+  /// Checks that the details have the name, kind and group of the object that was sent, unless the
+  /// error is about the options.
   private func checkName(_ status: JSONValue, of input: RecordedInput) throws {
     let details = status["details"]
     guard input.send["method"] != "PATCH", let body = input.send["body"],
       let kind = body["kind"]?.string, details?["group"]?.string != "meta.k8s.io"
     else { return }
     #expect(details?["kind"]?.string == kind)
-    // Events are one kind in two groups: the registry speaks of the older one.
+    // Events are one kind in two groups, and the registry reports the older one.
     let group = body["apiVersion"]?.string?.split(separator: "/").dropLast().first.map(String.init)
     #expect(details?["group"]?.string == (kind == "Event" ? nil : group))
     let name = body["metadata"]?["name"]?.string.map(RecordedTable.expanded)
     if let name { #expect(details?["name"]?.string ?? "" == name) }
   }
 
-  /// `299 - "text"` in backticks, after `Warning header: `.
+  /// Returns a row's warnings, which are written as `299 - "text"` in backticks after `Warning
+  /// header: `.
   private static func warnings(_ row: RecordedTable.Row) -> [String] {
     row.lines(3).filter { $0.hasPrefix("Warning header: ") }
       .map { String($0.dropFirst("Warning header: `".count).dropLast()) }
@@ -242,7 +243,8 @@ private let skippedCauses: [String: String] = [
   }
 }
 
-/// The order that `validation.md` tells of, by inputs that are wrong in two ways.
+/// Tests the order of checks that `validation.md` describes, with inputs that are invalid in two
+/// ways.
 @Suite struct `Refusals come in order` {
   private let cluster = RecordedCluster()
 

@@ -2,15 +2,15 @@ import Base
 import Foundation
 import Testing
 
-/// One of the tables in which kube-apiserver 1.33.13's answers were written down:
-/// `Fixtures/registry/validation.md` and `defaults.md`, where the notation is explained.
+/// A table of recorded kube-apiserver 1.33.13 responses, such as `Fixtures/registry/validation.md`
+/// or `defaults.md`. These files explain the notation.
 struct RecordedTable: Sendable {
   struct Row: Sendable {
     let location: RowLocation
     let section: String
-    /// What the row is about; no two rows of a table say the same.
+    /// The row's description, which is unique in its table.
     let title: String
-    /// The other cells, unescaped, with the texts that they name.
+    /// The other cells, unescaped and with named texts expanded.
     let cells: [String]
   }
 
@@ -37,8 +37,8 @@ struct RecordedTable: Sendable {
     }
   }
 
-  /// Returns the one row of a section of `extensions.md` whose first cell is `title`, and notes it
-  /// as compared: the caller holds an answer against it.
+  /// Returns the single row in a section of `extensions.md` whose first cell is `title`, and marks
+  /// it as compared. The caller must compare a response with it.
   static func consumeRow(_ title: String, inSection number: Int) throws -> Row {
     let rows = try extensions.get().rows.filter {
       $0.section.hasPrefix("\(number). ") && $0.title == title
@@ -48,24 +48,24 @@ struct RecordedTable: Sendable {
     return rows[0]
   }
 
-  /// This is `extensions.md`, which is read once.
+  /// The table `extensions.md`, which is read once.
   static let extensions = Result { try RecordedTable("extensions.md") }
 
-  /// A file of `Fixtures/registry`.
+  /// Reads a file in `Fixtures/registry`.
   static func data(_ name: String) throws -> Data {
     let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
       .deletingLastPathComponent().deletingLastPathComponent()
     return try Data(contentsOf: root.appending(path: "Fixtures/registry/\(name)"))
   }
 
-  /// `\|` is a bar within a cell.
+  /// Splits a line into cells. `\|` is a literal bar.
   private static func cells(of line: Substring) -> [String] {
     line.replacing("\\|", with: "\u{1}").split(separator: "|", omittingEmptySubsequences: false)
       .dropFirst().dropLast()
       .map { $0.replacing("\u{1}", with: "|").trimmingCharacters(in: .whitespaces) }
   }
 
-  /// `a×64` is 64 letters a, `⏎` a new line.
+  /// Expands the shorthand: `a×64` is 64 letters a, and `⏎` is a line break.
   static func expanded(_ text: String) -> String {
     guard let sign = text.firstIndex(of: "×"), let letter = text[..<sign].last else {
       return text.replacing("⏎", with: "\n")
@@ -78,25 +78,25 @@ struct RecordedTable: Sendable {
 }
 
 extension RecordedTable.Row {
-  /// Returns the texts that stand between backticks in a cell.
+  /// Returns the texts between backticks in a cell.
   func quotes(_ cell: Int) -> [String] { cells[cell].matches(of: /`([^`]*)`/).map { String($0.1) } }
 
-  /// The parts of a cell.
+  /// Returns the lines of a cell.
   func lines(_ cell: Int) -> [String] {
     cells[cell].components(separatedBy: "<br>").filter { !$0.isEmpty }
   }
 }
 
-/// A text in which some parts stand for anything: what Go prints of a whole struct carries no
-/// contract, and identifiers differ from run to run.
+/// A text pattern with wildcards, for Go's struct dumps, which are not part of the API, and for
+/// identifiers that differ between runs.
 struct RecordedText: CustomStringConvertible {
   let pattern: String
   private let parts: [Substring]
 
-  /// `masks` are parts of this text that a run made up, such as a random suffix.
+  /// `masks` are generated parts of the text, such as a random suffix.
   init(_ pattern: String, masks: [String] = []) {
     self.pattern = pattern
-    // The rest of the message is the difference of two structs.
+    // The rest of the message is a diff of two structs.
     let head = pattern.components(separatedBy: "??core.")
     var open = head[0] + (head.count > 1 ? "\u{1}" : "")
     let wild = ["{…Go dump…}", "…the whole object as JSON…", "<uid>", "<now>"]
@@ -107,7 +107,7 @@ struct RecordedText: CustomStringConvertible {
 
   var description: String { pattern }
 
-  /// Blanks at the end are lost in a table's cell.
+  /// Trailing spaces are ignored, because table cells lose them.
   func matches(_ text: String) -> Bool {
     let text = text.replacing(/[ ]+$/, with: "")
     guard let first = parts.first, let last = parts.last, text.hasPrefix(first) else {

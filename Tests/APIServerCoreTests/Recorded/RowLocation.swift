@@ -1,15 +1,15 @@
 import Base
 
-/// The line on which a row of a recorded table stands.
+/// The file and line of a row in a recorded table.
 struct RowLocation: Hashable, Sendable {
-  /// The path begins at `Fixtures/registry`.
+  /// The path, relative to `Fixtures/registry`.
   let file: String
-  /// Lines count from 1.
+  /// The line number, starting at 1.
   let line: Int
 
-  /// A test that counts rows sets this, and finds here the rows that its replays have compared.
+  /// The rows that replays have compared. A test that counts rows sets it.
   @TaskLocal static var compared: Guarded<Set<RowLocation>>?
 
-  /// Notes that an answer is being held against all that the row says.
+  /// Records that a response is being compared with the entire row.
   func markCompared() { Self.compared?.with { _ = $0.insert(self) } }
 }

@@ -111,7 +111,7 @@ import Testing
       ])
   }
 
-  /// Kubernetes' conformance suite demands this.
+  /// Kubernetes' conformance suite requires this.
   @Test func `says nothing in version 2 of a kind that takes any field`() {
     let cluster = CRDCluster()
     cluster.define("Any")

@@ -30,7 +30,7 @@ import Testing
     #expect(Self.inputs.object?.members.map(\.name) == Self.rows.map(\.title))
   }
 
-  /// The test of `extensions.md` as a whole runs this.
+  /// The test of the entire `extensions.md` calls this.
   func replayRows() throws {
     for row in Self.rows {
       let response = try response(to: row.title)

@@ -6,8 +6,7 @@ import Testing
 @testable import APIServerCore
 
 extension APIHarness {
-  /// Makes a definition of `DefinitionInput`'s form, and gives it the status that its reconciler
-  /// would.
+  /// Creates a CRD from a `DefinitionInput`, and sets the status that its reconciler would.
   func establish(_ input: JSONValue) {
     let created = send("POST", DefinitionInput.path, body: DefinitionInput(input).json)
     #expect(created.code == 201, "\(created.body)")
@@ -40,7 +39,7 @@ private struct ObjectCluster {
     ])
   }
 
-  /// The members of the input replace those of a bare object; a text is sent as it is.
+  /// Creates a minimal object with the input's members. A string input is sent unchanged.
   func create(_ input: JSONValue, name: String? = "o", kind: String = "Obj", query: String = "")
     -> APIResponse
   {
@@ -61,7 +60,8 @@ private struct ObjectCluster {
   }
 }
 
-/// The rows of sections 3 and 8 of `extensions.md` that tell what becomes of a custom object.
+/// Replays the rows of sections 3 and 8 of `extensions.md`, which describe how custom objects are
+/// stored or rejected.
 struct RecordedObjects {
   private static let stored = SchemaRow.rows(from: "What is stored (metadata", to: "Refused:")
   private static let rejected = SchemaRow.rows(
@@ -79,7 +79,7 @@ struct RecordedObjects {
         .map { .init(name: String($0.1), value: json(String($0.2))) }))
   private static let rules = SchemaRow.yaml("rule-inputs.yaml")
 
-  /// Reads the first JSON of a cell.
+  /// Parses the first JSON value in a cell.
   private static func json(_ cell: String) -> JSONValue {
     let text = String(cell.split(separator: "`")[0])
     return (try? JSONValue(parsing: Bytes(text))) ?? "no JSON"
@@ -100,7 +100,7 @@ struct RecordedObjects {
     row.expect(warnings: row.cells[1], in: response)
     var expected = try #require(Self.json(row.cells[1]).object)
     if var spec = expected["spec"]?.object {
-      // The table leaves out the defaults that every spec gets.
+      // The table omits the defaults that every spec gets.
       let defaults: [(String, JSONValue)] = [("d", "dd"), ("nd", "x"), ("od", ["x": 7])]
       for (name, value) in defaults where !spec.members.contains(where: { $0.name == name }) {
         spec[name] = value

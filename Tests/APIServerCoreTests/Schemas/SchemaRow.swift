@@ -9,7 +9,7 @@ import Testing
 struct SchemaRow: Sendable {
   let location: RowLocation
   let title: String
-  /// These are the other cells, with the texts that they name spelled out.
+  /// The other cells, with named texts expanded.
   let cells: [String]
 
   static func lines(of name: String) -> [String] {
@@ -58,7 +58,7 @@ struct SchemaRow: Sendable {
       .map { String($0.replacing("\u{1}", with: "|").dropFirst().dropLast()) }
   }
 
-  /// This is the JSON with which the idea ends, where it has one.
+  /// The JSON at the end of the row's title, if any.
   var input: JSONValue? {
     title.firstMatch(of: /: `([^`]*)`$/).flatMap { try? JSONValue(parsing: Bytes(String($0.1))) }
   }

@@ -3,7 +3,8 @@ import ClusterCore
 import ImageStoreCore
 import Testing
 
-/// Replaces SHA-256, which pure targets cannot use. The end-to-end tests check the real one.
+/// Replaces SHA-256, which targets without I/O cannot use. The end-to-end tests check the real
+/// hash.
 private final class Hasher: BackupHasher {
   private var checksum = CRC32C()
 

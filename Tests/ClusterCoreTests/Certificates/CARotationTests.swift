@@ -30,7 +30,7 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
 @Suite struct `The succession of authorities` {
   private let settings = CertificateValidity()
 
-  /// Takes all steps that are due, as the shell does, and returns them.
+  /// Performs all steps that are due, as the host does, and returns them.
   private func runDueSteps(_ rotation: inout CARotationState, onDay today: Int64)
     -> [CARotationState.Step]
   {

@@ -2,13 +2,13 @@ import Base
 import ClusterCore
 import Testing
 
-/// Three control hosts on one link, whose ticks have phases that a seed draws.
+/// Three control plane hosts on one link, with tick phases that are derived from a seed.
 private struct Link {
   var isUp = [true, true, true]
   var isReady = [true, true, true]
-  /// This host hears nobody, and nobody hears it. ARP does not pass either.
+  /// The host that is isolated in both directions, including ARP.
   var isolated: Int?
-  /// These hosts receive or send no IP packets to and from the other hosts, but ARP passes.
+  /// The hosts that cannot receive, or cannot send, IP packets between hosts. ARP still works.
   var (inboundBlocked, outboundBlocked): (Int?, Int?)
   private(set) var everHeld: Set<Int> = []
   private(set) var moves = 0

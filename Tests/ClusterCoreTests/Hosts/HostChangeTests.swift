@@ -4,7 +4,7 @@ import Testing
 
 private func address(_ last: UInt32) -> IPv4Address { IPv4Address(bits: 0x0A00_0000 + last) }
 
-/// A host and its cluster, on which the steps of a change have their effects.
+/// A model of a host and its cluster, to which the steps of a change are applied.
 private struct ClusterModel: Equatable {
   var own: Host
   var stored: HostList

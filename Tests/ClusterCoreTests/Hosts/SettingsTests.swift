@@ -2,7 +2,7 @@ import ClusterCore
 import JSON
 import Testing
 
-/// A host on which the steps of a settings update have their effects.
+/// A simulated host that applies the steps of a settings update.
 private struct SettingsHost {
   var local: [String: String]
   var running: [String: String]

@@ -11,7 +11,7 @@ private struct SimulatedSupervisor {
     case waitingForDisk
   }
 
-  /// A new process is healthy, unless `startsAs` says otherwise.
+  /// The behavior of the current process. A new process starts with `startsAs`.
   var behavior = Behavior.healthy
   var startsAs = Behavior.healthy
   var handlesProbes = true

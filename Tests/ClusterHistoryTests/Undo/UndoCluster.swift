@@ -47,7 +47,7 @@ struct UndoCluster {
     try copy.write(object, at: key)
   }
 
-  /// Creates an object or merges a patch into it. Users ignore what is refused.
+  /// Creates an object or merges a patch into it. Rejections are ignored.
   mutating func patch(_ key: ObjectKey, _ patch: JSONValue, as user: String) {
     var named = AnyKind.Object(view[key]?.json ?? JSONObject())
     (named.metadata.name, named.metadata.namespace) = (key.name, key.namespace)
@@ -88,7 +88,7 @@ struct UndoCluster {
     ]
   }
 
-  /// Lets some of the components act.
+  /// Runs a random selection of components.
   mutating func step() {
     for _ in 0..<random.below(4) { runComponent(random.below(5)) }
   }
@@ -115,7 +115,8 @@ struct UndoCluster {
     }
   }
 
-  /// A `ClusterCopy` leaves out the status that a controller writes after a refused step.
+  /// Runs the controllers, and adds the status that a controller writes after a rejected step,
+  /// which `ClusterCopy` omits.
   private mutating func runControllers() {
     copy.runUntilIdle()
     for set in view.objects(.statefulSet) + view.objects(.replicaSet)

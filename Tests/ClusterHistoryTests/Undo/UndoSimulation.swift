@@ -14,7 +14,7 @@ import Registry
 /// core undo some of the changes, with failed requests and interruptions.
 final class UndoSimulation {
   private(set) var violations: [String] = []
-  /// How each undo ended.
+  /// The outcome of each undo.
   private(set) var outcomes: [String] = []
   /// The writes of API clients and the results of the undos, to explain a violation.
   private(set) var trace: [String] = []
@@ -88,7 +88,7 @@ final class UndoSimulation {
       cluster.step()
       switch run.handle(event, now: now) {
       case .write(let step, let agent):
-        // The user has seen the first run's problems, so only a run without any is repeated.
+        // The user has seen the first run's problems, so only a run without problems is repeated.
         if mayBeInterrupted, approved.problems.isEmpty, cluster.random.below(15) == 0 {
           return try undo(query, mayBeInterrupted: false)
         }

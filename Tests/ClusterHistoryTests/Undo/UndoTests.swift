@@ -14,7 +14,7 @@ import Testing
       for outcome in run.outcomes { outcomes[outcome, default: 0] += 1 }
     }
     print("\(count) histories: \(outcomes.sorted(by: <))")
-    // An undo that refused everything would break neither rule.
+    // An undo that rejected everything would also pass the checks above.
     #expect(outcomes["success"] ?? 0 > count)
     #expect(outcomes["conflict"] != nil && outcomes["failure"] != nil)
   }

@@ -6,12 +6,12 @@ import ReconcilerKit
 
 @testable import DeliveryCore
 
-/// The objects around the pipeline `shop/web`. The tests play the nodes and the workload.
+/// The objects of the pipeline `shop/web`. The tests simulate the nodes and the workload.
 struct PipelineFixture {
   private(set) var cache = ControllerCache()
-  /// These are all writes that the controller has made.
+  /// All writes that the controller has made.
   private(set) var history: [APIWrite] = []
-  /// With this generator, plans are cut short as by a kill.
+  /// If set, plans are interrupted at random, as if the controller were killed.
   var crashRandom: PRNG?
   private let collections = PipelineController().collections
   private let workloads: FollowedCollection
@@ -47,7 +47,7 @@ struct PipelineFixture {
     finishJobs("\(release)-deliver")
   }
 
-  /// Ends the pod of each Job whose name begins so.
+  /// Terminates the pod of each Job whose name has the prefix.
   mutating func finishJobs(_ prefix: String, code: JSONValue = 0, results: [String: String] = [:]) {
     let statuses: [JSONValue] = results.map {
       ["name": .string($0), "state": ["terminated": ["exitCode": code, "message": .string($1)]]]
@@ -74,7 +74,7 @@ struct PipelineFixture {
     change(workloads, "web", ["status": status])
   }
 
-  /// Merges the fields into an object, and lets the controller come to rest.
+  /// Merges the fields into an object, and runs the controller until it is idle.
   mutating func change(_ collection: FollowedCollection, _ name: String, _ fields: JSONValue) {
     merge(fields, into: name, of: collection)
     for _ in 0..<1000 {

@@ -8,7 +8,7 @@ func digest(_ number: Int) -> ContentDigest {
 }
 
 @Suite struct `The garbage of a registry` {
-  /// The index 1 has the manifests 2 and 3, with the layers 4 and 5. Nothing names the blob 6.
+  /// Index 1 has the manifests 2 and 3, with the layers 4 and 5. Blob 6 is unreferenced.
   private var inventory = RegistryInventory()
 
   init() {

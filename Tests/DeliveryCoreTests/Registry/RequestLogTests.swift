@@ -7,7 +7,7 @@ import Testing
   private var log = RequestLog()
   private var effects: [RequestLog.Effect] = []
 
-  /// A line without a status tells of a request's beginning.
+  /// Returns a log line. Without a status, it reports the start of a request.
   private func line(_ method: String, _ target: String, status: Int? = nil) -> [UInt8] {
     let end = status.map { #""http.response.status":\#($0),"msg":"response completed""# }
     let text = """

@@ -13,7 +13,7 @@ struct ProjectFixture {
     files["compose.yaml"] = main
   }
 
-  /// Makes a project whose service `web` has these further keys, from line 4 on.
+  /// Creates a project whose service `web` has these additional keys, starting at line 4.
   init(web keys: String..., otherFiles others: [String: String] = [:]) {
     let lines = ["services:", "  web:", "    image: nginx"] + keys.map { "    " + $0 }
     self.init(lines.joined(separator: "\n"), otherFiles: others)

@@ -3,7 +3,7 @@ import JSON
 
 @testable import DockerCore
 
-/// A swarm of two nodes as a value, which takes each plan as if it had been carried out.
+/// An in-memory swarm of two nodes, which applies each plan as if it had been executed.
 struct FakeSwarm {
   var state = SwarmState()
 

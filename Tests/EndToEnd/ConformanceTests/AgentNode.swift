@@ -4,7 +4,7 @@ import Linux
 import NodeAgent
 import NodeAgentCore
 
-/// One node with its agent against a store of one member, and what tests ask of it.
+/// One node agent that runs against a one-member store, with the operations that tests need.
 actor AgentNode {
   nonisolated let name: String
   nonisolated let scratch: ScratchDirectory
@@ -22,7 +22,7 @@ actor AgentNode {
     etcdctl = try cluster.etcdctl()
   }
 
-  /// Runs `body` with a store and a node's agent; ends all processes whatever happens.
+  /// Runs `body` with a store and a node agent, and always stops all processes afterwards.
   static func serving<Result: Sendable>(
     _ name: String = "n1", flags: [String] = [], keelson: Program? = nil,
     _ body: (AgentNode, StoreCluster) async throws -> Result
@@ -41,8 +41,8 @@ actor AgentNode {
     }
   }
 
-  /// The program in a user namespace of its own, which has no inotify `instances` or `watches`:
-  /// nobody else loses any.
+  /// Returns the program wrapped in its own user namespace, in which the inotify limit `instances`
+  /// or `watches` is 0. Other processes are unaffected.
   static func keelson(withoutInotify limit: String) throws -> Program {
     let script = "echo 0 > /proc/sys/user/max_inotify_\(limit) && exec \"$0\" \"$@\""
     return try Program.locate("unshare", package: "util-linux").get().with([
@@ -50,7 +50,7 @@ actor AgentNode {
     ])
   }
 
-  // MARK: - The agent
+  // MARK: - Agent
 
   func startAgent() throws {
     agents += 1
@@ -86,7 +86,7 @@ actor AgentNode {
 
   // MARK: - Pods
 
-  /// A desired pod of one container; every start leaves its pid in a file.
+  /// Stores a desired pod with one container. Each start appends its PID to a file.
   func putDesiredPod(
     _ uid: String, _ script: String, policy: String = "Always", grace: Int = 2,
     metadata: [(String, JSONValue)] = [], limits: JSONValue = [:]
@@ -96,7 +96,7 @@ actor AgentNode {
     object["namespace"] = "default"
     object["uid"] = .string(uid)
     for (name, value) in metadata { object[name] = value }
-    // Kubernetes makes one `$` of two in a command.
+    // Kubernetes reduces `$$` to `$` in a command.
     let command = "echo $$$$ >> '\(startsPath(uid))'; \(script)"
     let pod: JSONValue = [
       "metadata": .object(object),
@@ -124,7 +124,7 @@ actor AgentNode {
     return outcome.output
   }
 
-  /// The reported status; nil where nothing is reported.
+  /// Returns the reported status, or nil if there is none.
   func status(_ uid: String) async throws -> JSONValue? {
     guard let text = try await get("/nodes/\(name)/actual/pods/\(uid)") else { return nil }
     return try JSONValue(parsing: Bytes(text))
@@ -155,7 +155,7 @@ actor AgentNode {
     return status
   }
 
-  /// Every process that a pod's container was started as, in order.
+  /// Returns the PID of every start of a pod's container, in order.
   nonisolated func startedPIDs(_ uid: String) throws -> [Int32] {
     guard Files.exists(startsPath(uid)) else { return [] }
     return try Files.read(startsPath(uid)).text.split(separator: "\n").compactMap { Int32($0) }
@@ -172,7 +172,7 @@ actor AgentNode {
     PodDirectory("\(scratch.path)/node/pods/\(uid)")
   }
 
-  /// The pod's supervisor; nil where none runs.
+  /// Returns the pod's supervisor, or nil if none is running.
   nonisolated func supervisor(_ uid: String) throws -> Process? {
     try directory(uid).supervisor()
   }
@@ -187,13 +187,13 @@ actor AgentNode {
     }
   }
 
-  /// Ends the agent, then every pod as a node that goes down would.
+  /// Stops the agent, and then every pod, as a node shutdown would.
   private func shutDown() async throws {
     try await killAgent()
     let pods = "\(scratch.path)/node/pods"
     guard Files.exists(pods) else { return }
     for uid in try Files.list(pods) {
-      // The lock may be changing hands, so whoever holds it is told, until it is free.
+      // The lock may pass to another supervisor, so signal each holder until it is free.
       try await eventually("the supervisor of \(uid) ends", within: .seconds(20)) {
         guard try self.directory(uid).isSupervised() else { return true }
         try? self.supervisor(uid)?.signal(.terminate)

@@ -7,7 +7,7 @@ import NodeAgentCore
 import Testing
 
 extension Conformance {
-  /// What pods ask for beside a command, with real processes.
+  /// Init containers, probes and hooks, with real processes.
   @Suite struct `Pods of many parts` {
     private func putDesiredPod(
       _ node: AgentNode, _ uid: String, spec: JSONValue, isDeleted: Bool = false
@@ -35,7 +35,7 @@ extension Conformance {
       }
     }
 
-    /// Every report is in the store's history: none may say that the pod is ready.
+    /// The store's history has every status report, and none may show the pod as ready.
     @Test func `a command that ends at once is never reported to be ready`() async throws {
       try await AgentNode.serving { node, cluster in
         let watch = try cluster.etcdctl().start(
@@ -84,7 +84,7 @@ extension Conformance {
         ]
         try await putDesiredPod(node, "u1", spec: spec)
         _ = try await node.container("u1", "u1 runs") { $0["state"]?["running"] != nil }
-        // A program runs before it has done anything.
+        // A container is reported as running before its program has done anything.
         try await eventually("the main container has begun its story") {
           try Files.read(path + "/story").text == "first\nmain\n" ? true : nil
         }
@@ -97,7 +97,7 @@ extension Conformance {
       }
     }
 
-    /// The probe takes longer than a report waits, and two successes are not there at once.
+    /// The probe takes longer than the delay of a status report, and needs two successes.
     @Test func `a restart of the agent takes no readiness away`() async throws {
       try await AgentNode.serving { node, cluster in
         let watch = try cluster.etcdctl().start(

@@ -5,9 +5,10 @@ import NodeAgentCore
 import Testing
 
 extension Conformance {
-  /// `keelson pod-supervisor` over real processes, driven through its files as the agent does.
+  /// Tests `keelson pod-supervisor` with real processes, controlled through its files as the agent
+  /// does.
   @Suite struct `A pod's supervisor` {
-    /// A pod's folder, and what its processes wrote into it.
+    /// A pod's directory, and the files that its processes wrote.
     private struct Pod {
       let scratch: ScratchDirectory
       let directory: PodDirectory
@@ -26,7 +27,7 @@ extension Conformance {
         try keelson.start(["pod-supervisor", "--folder", directory.path], in: scratch)
       }
 
-      /// A container whose every start leaves a line behind.
+      /// Returns a container that appends a line to a file at each start.
       func shell(_ script: String, name: String = "main") -> ContainerSpec {
         ContainerSpec(
           name: name, arguments: ["/bin/sh", "-c", "echo $$ >> '\(startsPath)'; \(script)"])
@@ -108,7 +109,7 @@ extension Conformance {
       try await cleanUp(pod)
     }
 
-    /// Two start at once where an agent is killed while it starts one.
+    /// Two supervisors start together if an agent is killed while it starts one.
     @Test func `a second supervisor does not outlast a first that is told to end`() async throws {
       let pod = try Pod()
       try pod.writeDesiredState(1, pod.shell("exec sleep 60"))
@@ -123,7 +124,8 @@ extension Conformance {
       #expect(try await second.waitForExit(within: .seconds(10)) == .exited(code: 75))
     }
 
-    /// A supervisor makes its second epoll instance only to pause between two tries for the lock.
+    /// A supervisor creates its second epoll instance only to pause between attempts to acquire the
+    /// lock.
     private func hasExitedOrWaitsForLock(_ pid: Int32) throws -> Bool {
       guard try isAlive(pid), let names = try? Files.list("/proc/\(pid)/fd") else { return true }
       let targets = names.compactMap { try? Files.linkTarget("/proc/\(pid)/fd/\($0)") }
@@ -133,7 +135,7 @@ extension Conformance {
     @Test func `the request of an agent that has ended makes no supervisor`() async throws {
       let pod = try Pod()
       let template = "exec \"$0\" supervisor-template --pods \"$1\" --room \"$1$1\""
-      // The template begins only after the pipe's writer has ended.
+      // The template starts only after the pipe's writer has exited.
       let script = "exec 3< <(printf u1); wait $!; \(template) <&3"
       let outcome = try await Program.locate("bash", package: "bash").get().run([
         "-c", script, try Program.keelson.get().path, pod.scratch.path,
@@ -162,7 +164,7 @@ extension Conformance {
       #expect(try await supervisor.waitForExit(within: .seconds(10)) == .exited(code: 0))
     }
 
-    /// Linux allows a user 128 inotify instances by default: as many pods took them all.
+    /// Linux allows a user 128 inotify instances by default, which as many pods would exhaust.
     @Test(arguments: ["instances", "watches"])
     func `it needs no inotify instance`(limit: String) async throws {
       let pod = try Pod(AgentNode.keelson(withoutInotify: limit))
@@ -208,7 +210,7 @@ extension Conformance {
       #expect(try await second.waitForExit(within: .seconds(10)) == .exited(code: 0))
     }
 
-    /// The first release gave its processes pipes, which break with their supervisor.
+    /// The first release gave its processes pipes, which break when their supervisor exits.
     @Test func `a process without fifos is killed before the next attempt`() async throws {
       let pod = try Pod()
       let spec = pod.shell("sleep 60")
@@ -229,8 +231,8 @@ extension Conformance {
       #expect(try await second.waitForExit(within: .seconds(10)) == .exited(code: 0))
     }
 
-    /// Whatever the moment of the kill: an attempt that began is never begun again, and no two
-    /// processes of the pod live at once.
+    /// Regardless of when the supervisor is killed, an attempt is never started twice, and two
+    /// processes of the pod never run at the same time.
     @Test(arguments: 0..<12)
     func `killed at a seeded moment of a start, nothing runs twice`(seed: Int) async throws {
       var random = PRNG(seed: UInt64(seed))
@@ -238,7 +240,7 @@ extension Conformance {
       let spec = pod.shell("exec sleep 60")
       try pod.writeDesiredState(1, spec)
       let first = try pod.supervisor()
-      // Busy-waiting hits moments that a timer's grain would miss.
+      // Busy-waiting reaches times that a timer's resolution would miss.
       let moment = Machine.now() + .microseconds(Int64(random.below(20_000)))
       while Machine.now() < moment {}
       try await first.kill()
@@ -263,7 +265,7 @@ extension Conformance {
       try await cleanUp(pod)
     }
 
-    /// Stops whatever a killed supervisor left.
+    /// Stops any processes that a killed supervisor left.
     private func cleanUp(_ pod: Pod) async throws {
       let desiredState = try #require(try pod.directory.readDesiredState())
       let containers = desiredState.containers.map {

@@ -6,7 +6,7 @@ import NodeAgentCore
 import Testing
 
 extension Conformance {
-  /// `keelson agent` with real pods against a store; killed wherever that hurts most.
+  /// Tests `keelson agent` with real pods against a store, including kills at the worst times.
   @Suite struct `The node agent` {
     @Test func `makes a pod so, reports it, and removes it with its report`() async throws {
       try await AgentNode.serving { node, _ in
@@ -32,7 +32,7 @@ extension Conformance {
       }
     }
 
-    /// Every pod's supervisor may have taken one before the agent comes back.
+    /// The pods' supervisors may have used all inotify instances before the agent restarts.
     @Test func `without an inotify instance it does all this, too`() async throws {
       let keelson = try AgentNode.keelson(withoutInotify: "instances")
       try await AgentNode.serving(keelson: keelson) { node, _ in
@@ -51,7 +51,7 @@ extension Conformance {
 
     @Test func `why a pod's supervisor cannot work stands on the pod`() async throws {
       try await AgentNode.serving { node, _ in
-        // A folder cannot be a lock.
+        // A directory cannot be used as a lock file.
         let lock = node.directory("u1").lockPath
         try Files.makeDirectories(lock)
         try await node.putDesiredPod("u1", "exec sleep 60")
@@ -89,7 +89,8 @@ extension Conformance {
             && $0["state"]?["waiting"]?["reason"]?.string == "CrashLoopBackOff"
         }
         #expect(waiting["lastState"]?["terminated"]?["exitCode"]?.int64 == 7)
-        // 0, 0.3, 0.6 and 1.2 s lie between the starts: five within two seconds are too many.
+        // The delays between starts are 0, 0.3, 0.6 and 1.2 s, so five starts within two seconds
+        // are too many.
         let starts = try node.startedPIDs("u1").count
         #expect(starts <= 4)
       }
@@ -97,7 +98,7 @@ extension Conformance {
 
     @Test func `a memory limit is kept, or the node says that it is not`() async throws {
       try await AgentNode.serving { node, _ in
-        // tail keeps the last line, which never ends: 200 MB against 50.
+        // tail buffers the last line, which never ends: 200 MB against a limit of 50 MB.
         try await node.putDesiredPod(
           "u1", "head -c 200000000 /dev/zero | tail", policy: "Never", limits: ["memory": "50M"])
         let ended = try await node.container("u1", "u1 has ended") {
@@ -137,7 +138,8 @@ extension Conformance {
         try await node.run(["put", "/nodes/n1/heartbeat", "", "--lease=\(other)"])
         try await node.putDesiredPod("u1", "exec sleep 60")
         try await node.startAgent()
-        // Fenced: what is desired comes with the session, after the other's lease has ended.
+        // Fencing: the agent reads the desired pods with its session, after the other agent's lease
+        // has expired.
         _ = try await node.running("u1")
         let now = try await lease()
         #expect(now != nil && now != Int64(other, radix: 16))
@@ -184,7 +186,7 @@ extension Conformance {
       }
     }
 
-    /// Every start leaves a line, so a second one cannot hide.
+    /// Each start appends a line, so a duplicate start is detected.
     @Test(arguments: 0..<8)
     func `killed with its supervisors at a seeded moment, nothing runs twice`(
       seed: Int
@@ -202,7 +204,7 @@ extension Conformance {
           #expect(try node.livePIDs("u1").count <= 1)
           try await node.startAgent()
         }
-        // The report lags behind a kill; once it has caught up it accounts for every start.
+        // The status lags behind a kill. Once it has caught up, it accounts for every start.
         _ = try await node.container(
           "u1", "the report accounts for every start", within: .seconds(20)
         ) {
@@ -231,7 +233,7 @@ extension Conformance {
         try Process(pid: #require(try node.livePIDs("u1").first)).signal(.user1)
         let container = try await node.running("u1", restarts: 1)
         #expect(container["lastState"]?["terminated"]?["exitCode"]?.int64 == 138)
-        // The next one was not started by the agent that has to notice its end.
+        // The agent that must detect the next supervisor's exit is not the one that started it.
         try await node.killAgent()
         try await node.startAgent()
         try await replaceSupervisor()

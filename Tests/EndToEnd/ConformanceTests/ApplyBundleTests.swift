@@ -3,7 +3,7 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// What people give `keelson apply`: bundles for other systems, folders, URLs.
+  /// Typical inputs of `keelson apply`: bundles for other systems, directories and URLs.
   @Suite struct `Bundles that people apply` {
     private struct Fixture {
       let keelson: Program
@@ -124,7 +124,7 @@ extension Conformance {
             && rejected.errors.contains("use -k"), "\(rejected)")
         let rest = try await fixture.apply("-f", directory, "--skip-unknown-kinds")
         #expect(rest.output == "configmap/one unchanged\nconfigmap/two unchanged\n", "\(rest)")
-        // The user's own kubectl builds; this one says what it was asked.
+        // The user's own kubectl does the build. This fake prints its arguments.
         let tool = try fixture.directory.write(
           "kubectl", "#!/bin/sh\n[ \"$1 $2\" = \"kustomize \(directory)\" ] && cat $2/one.yaml\n")
         try Files.setMode(tool, 0o755)

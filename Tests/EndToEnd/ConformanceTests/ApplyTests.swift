@@ -4,8 +4,8 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// `keelson apply`, `delete` and `get` against one of our own members: no API server, no
-  /// reconcilers.
+  /// Tests `keelson apply`, `delete` and `get` against a Keelson store member, without an API
+  /// server or reconcilers.
   @Suite struct `The administrator's commands` {
     private struct Fixture {
       let keelson: Program
@@ -109,7 +109,7 @@ extension Conformance {
         ]
         for bad in cases {
           let path = try fixture.write(bad.name, bad.text)
-          // A good document before and behind it: neither is written.
+          // Valid documents come before and after it, and neither is written.
           let other = try fixture.write("good.yaml", Self.pod)
           let run = try await fixture.keelson.run(["apply", "-f", other, "-f", path, "-f", other])
           #expect(run.status == 1 && run.output.isEmpty, "\(run)")
@@ -147,7 +147,7 @@ extension Conformance {
         let object = try JSONValue(parsing: Bytes(json.output))
         #expect(object["metadata"]?["resourceVersion"]?.string == "\(revision + 1)")
         #expect(object["spec"]?["template"]?["spec"]?["containers"]?[0]?["image"] == "nginx:2")
-        // What is printed as YAML is a manifest.
+        // The YAML output is a valid manifest.
         let yaml = try await keelson.run(["get", "po", "solo", "-o", "yaml"])
         #expect(yaml.output.hasPrefix("apiVersion: v1\nkind: Pod\nmetadata:\n"), "\(yaml)")
         let names = try await keelson.run(["get", "all", "-o", "name"])
@@ -223,14 +223,14 @@ extension Conformance {
       }
     }
 
-    /// As its controller leaves it.
+    /// A quota with the status that its controller writes.
     private static let countedQuota = """
       {"apiVersion":"v1","kind":"ResourceQuota","metadata":{"name":"q","namespace":"default",\
       "uid":"u","creationTimestamp":"2024-01-02T03:04:05Z"},"spec":{"hard":{"pods":"1"}},\
       "status":{"hard":{"pods":"1"},"used":{"pods":"0"}}}
       """
 
-    /// Texts are a kube-apiserver 1.33's.
+    /// The messages are those of kube-apiserver 1.33.
     @Test func `a quota, limits and classes hold for what is applied`() async throws {
       try await Self.serving { fixture in
         let keelson = fixture.keelson
@@ -289,7 +289,7 @@ extension Conformance {
       }
     }
 
-    /// Where somebody makes accounts, a Pod runs as one.
+    /// If a controller creates service accounts, a Pod must run as one.
     @Test func `a pod waits for its namespace's account, and is refused without one`() async throws
     {
       try await Self.serving { fixture in

@@ -3,13 +3,13 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// `--auto-compaction-mode` and `--auto-compaction-retention`, seen by etcdctl.
+  /// Tests `--auto-compaction-mode` and `--auto-compaction-retention` with etcdctl.
   @Suite struct `History that goes by itself` {
     private static let flags = [
       "--auto-compaction-mode", "periodic", "--auto-compaction-retention", "500ms",
     ]
 
-    /// Waits until a revision cannot be read any more, and gives what etcdctl says of it.
+    /// Waits until a revision is compacted, and returns etcdctl's error message.
     @discardableResult
     private func awaitCompaction(
       past revision: Int64, of cluster: StoreCluster, within limit: Duration = .seconds(20)
@@ -68,7 +68,7 @@ extension Conformance {
       }
     }
 
-    /// 64 MiB of overwrites under a quota of half of that.
+    /// Writes 64 MiB of overwrites under a quota of 32 MiB.
     @Test func `gives memory and disk back, and no quota is met`() async throws {
       let quota = 32 << 20
       let flags = ["--auto-compaction-retention", "300ms", "--quota-backend-bytes", "\(quota)"]
@@ -90,7 +90,7 @@ extension Conformance {
             }
             return sizes.count == 2 && sizes.allSatisfy { $0 < 4 << 20 } ? true : nil
           }
-          // Two values; and the log, which is as long as ever.
+          // Only two values remain, plus the log, whose size is unchanged.
           try await eventually("the files of member \(index) are small", within: .seconds(20)) {
             try segmentBytes(cluster.members[index].dataDirectory) < 4 << 20 ? true : nil
           }
@@ -114,14 +114,14 @@ extension Conformance {
           if name.hasSuffix(".segment") { bytes += Int(status.size) }
           if status.kind == .directory { bytes += try segmentBytes(path) }
         } catch let error as Errno where error == .notFound {
-          // A checkpoint has removed or renamed it since the folder was listed.
+          // A checkpoint has removed or renamed it since the directory was listed.
         }
       }
       return bytes
     }
 
-    /// The store is killed when what an idle watch waits for is compacted: the watch cannot be
-    /// resumed where it was.
+    /// Restarts the store after the revision of an idle watch is compacted, so that the watch
+    /// cannot resume.
     private func restart(_ cluster: StoreCluster) async throws {
       let etcdctl = try cluster.etcdctl()
       for number in 1...3 { _ = try await etcdctl.run(["put", "other", "\(number)"]) }

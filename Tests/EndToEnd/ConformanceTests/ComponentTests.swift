@@ -4,11 +4,13 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// `keelson controller-manager` and `scheduler`: copies of them as processes on a real store.
+  /// Runs replicas of `keelson controller-manager` and `scheduler` as processes against a real
+  /// store.
   @Suite struct `Components` {
     private let manager = ["controller-manager", "--only", "replicaset,serviceaccount"]
 
-    /// Runs `body` with a store, the namespace default, and two copies of which the first leads.
+    /// Runs `body` with a store, the namespace default, and two replicas, of which the first is the
+    /// leader.
     private func withTwoReplicas(
       _ body: (StoreCluster, StoreObjects, ComponentReplica, ComponentReplica) async throws -> Void
     ) async throws {
@@ -45,12 +47,12 @@ extension Conformance {
         #expect(try await second.isLeader("replicaset") == false)
         try await first.running.kill()
         try await objects.putReplicaSet("web", replicas: 5)
-        // The lease of 10 s runs out first.
+        // The 10 s lease must expire first.
         try await eventually("five pods", within: .seconds(20)) {
           try await objects.pods() == ["web": 5] ? true : nil
         }
         #expect(try await second.isLeader("replicaset"))
-        // Under Kubernetes' names and paths.
+        // The metrics have Kubernetes' names and paths.
         #expect(try await second.metric("workqueue_adds_total{name=\"replicaset\"}") >= 1)
         try await eventually("the work queue is empty") {
           try await second.metric("workqueue_depth{name=\"replicaset\"}") == 0 ? true : nil
@@ -83,7 +85,7 @@ extension Conformance {
         try await eventually("the second copy stands by") {
           try await second.get("/readyz").output == "ok" ? true : nil
         }
-        // A third one in a place that is taken ends nobody's lease.
+        // A third replica with a lease file that is in use revokes no lease.
         let third = try await start("1", "third")
         try await eventually("the third copy stands by") {
           try await third.get("/readyz").output == "ok" ? true : nil
@@ -92,7 +94,7 @@ extension Conformance {
         try await third.running.kill()
         try await first.running.kill()
         let fourth = try await start("1", "fourth")
-        // Long before the lease of 10 s runs out.
+        // This is long before the 10 s lease expires.
         try await eventually("the second copy acts", within: .seconds(4)) {
           try await second.isActive("replicaset") ? true : nil
         }
@@ -104,7 +106,7 @@ extension Conformance {
       try await withTwoReplicas { _, objects, first, second in
         try first.running.signal(.terminate)
         #expect(try await first.running.waitForExit(within: .seconds(10)) == .exited(code: 0))
-        // Long before a lease runs out.
+        // This is long before a lease expires.
         try await eventually("the second copy acts", within: .seconds(4)) {
           try await second.isActive("replicaset") ? true : nil
         }
@@ -117,8 +119,9 @@ extension Conformance {
       }
     }
 
-    /// A leader asleep (SIGSTOP) past its lease wakes to half a megabyte of news that lies before
-    /// the loss of its key: it plans and writes, and the store refuses that by the fence.
+    /// A leader that is paused (SIGSTOP) past its lease resumes with half a megabyte of events that
+    /// precede the loss of its key. It plans and writes, and the store's fencing check rejects the
+    /// write.
     @Test func `the late write of a leader that slept is refused by the store`() async throws {
       try await withTwoReplicas { _, objects, first, second in
         try await objects.putReplicaSet("web", replicas: 1)
@@ -142,7 +145,7 @@ extension Conformance {
           try await first.isLeader("replicaset") ? nil : true
         }
         #expect(try await objects.pods() == expected)
-        // And it takes over when its turn comes.
+        // The former leader takes over again when the new leader exits.
         try second.running.signal(.terminate)
         _ = try await second.running.waitForExit(within: .seconds(10))
         try await objects.putReplicaSet("web", replicas: 3)
@@ -170,7 +173,7 @@ extension Conformance {
         try await eventually("the pods are there") {
           try await objects.pods() == ["web": 3] ? true : nil
         }
-        // Until the last of the start's own reads is over.
+        // Wait until the reads at startup have finished.
         var before = try await objects.rangesServed(cluster)
         #expect(before.count == 1)
         try await eventually("the components rest") {
@@ -179,7 +182,7 @@ extension Conformance {
           defer { before = now }
           return now == before ? true : nil
         }
-        // Several renewals long.
+        // Wait for several lease renewals.
         try await Task.sleep(for: .seconds(12))
         #expect(try await objects.rangesServed(cluster) == before)
         for copy in copies { try await copy.running.kill() }

@@ -50,7 +50,7 @@ private final class WatchingClient {
     #expect(loop.run(atMost: .seconds(10)) { messages == 2 }, "and hears of the write")
     try member.signal(.terminate)
     #expect(loop.run(atMost: .seconds(10)) { finalError != nil })
-    // Not lost with its connection.
+    // The watch ends with a status, not with a lost connection.
     #expect(finalError == .status(GRPCStatus(.unavailable, "etcdserver: server stopped")))
   }
 }

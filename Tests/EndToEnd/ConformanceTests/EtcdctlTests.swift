@@ -3,8 +3,8 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// etcdctl 3.4 says the same about three members of Keelson as about three of etcd 3.4, which
-  /// serve one after the other on the same ports and so have the same ids.
+  /// etcdctl 3.4 prints the same output for three Keelson members as for three etcd 3.4 members.
+  /// The clusters run one after the other on the same ports, and so have the same IDs.
   @Suite struct `Stock etcdctl` {
     @Test(arguments: [false, true])
     func `tells no difference to etcd`(secure: Bool) async throws {
@@ -39,7 +39,7 @@ extension Conformance {
           let watches = try Self.watches.map { line in
             try etcdctl.start(Step(line).arguments, in: directory)
           }
-          // Live events behind the history.
+          // Live events follow the historical ones.
           _ = try await etcdctl.run(["put", "w/c", "9"])
           _ = try await etcdctl.run(
             ["txn"], input: "\ndel w/a\nput w/d 1\nput w/last 1\n\n\n")
@@ -52,7 +52,7 @@ extension Conformance {
                 ? true : nil
             }
           }
-          // The stream is ordered: a second event behind the last shows that no more follow.
+          // The stream is ordered, so a second event after the last shows that no others follow.
           _ = try await etcdctl.run(["put", "w/last", "end"])
           for (line, watch) in zip(Self.watches, watches) {
             try await eventually("the end reaches watch \(line)") {
@@ -60,7 +60,7 @@ extension Conformance {
             }
             try await watch.kill()
             let output = try watch.output()
-            // How many events share a response is a matter of time; what they are is not.
+            // How events are batched into responses depends on timing, but the events do not.
             let events = output.matches(of: /"Events":\[([^\]]*)\]/).map { String($0.1) }
             outputs.append(events.isEmpty ? output : events.joined(separator: ","))
           }
@@ -184,8 +184,8 @@ extension Conformance {
       try await StoreCluster.serving(3) { cluster in
         let check = try await cluster.etcdctl().run(
           ["check", "perf", "--load=s"], within: .seconds(120))
-        // The throughput and latency that the check asks for depend on the machine's disk; that
-        // every write was taken does not.
+        // The required throughput and latency depend on the machine's disk, but the success of
+        // every write does not.
         #expect(!check.output.contains("FAIL: too many errors"))
         #expect(check.output.contains("PASS: Throughput"), "\(check)")
       }

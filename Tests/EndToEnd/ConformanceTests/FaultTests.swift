@@ -13,7 +13,7 @@ extension Conformance {
           let leader = try await cluster.leader()
           try await cluster.kill(leader)
           let killed = ContinuousClock.now
-          // What a member acknowledged before it died may be counted a little later.
+          // A write that a member acknowledged before it was killed may be counted slightly later.
           let resumed = try await eventually("writes go on") {
             writers.firstAcknowledged(after: killed + .milliseconds(200))
           }
@@ -30,8 +30,8 @@ extension Conformance {
       }
     }
 
-    /// Go's client takes "no leader" for the end of a watch. It sends `hasleader`, as Kubernetes
-    /// does, and connects to another member as soon as its own is gone.
+    /// The Go client treats "no leader" as the end of a watch. It sends `hasleader`, as Kubernetes
+    /// does, and connects to another member as soon as its own fails.
     @Test func `ends no watch when its leader dies`() async throws {
       try await StoreCluster.serving(3) { cluster in
         let directory = try ScratchDirectory()
@@ -130,7 +130,7 @@ extension Conformance {
         let others = [0, 1, 2].filter { $0 != lagging }
         let etcdctl = try cluster.etcdctl(leader)
         let value = String(repeating: "v", count: 1_000_000)
-        // More than the 64 MiB of log that stay for a member that is known to lack them.
+        // Write more than the 64 MiB of log that are retained for a lagging member.
         for _ in 0..<80 {
           let put = try await etcdctl.run(["put", "large"], input: value)
           guard put.status == 0 else {

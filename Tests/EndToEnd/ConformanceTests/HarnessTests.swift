@@ -3,7 +3,8 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// The stock programs against stock etcd: what the other suites build on works.
+  /// Tests the harness that the other suites depend on, with upstream programs against upstream
+  /// etcd.
   @Suite struct `The harness` {
     @Test func `serves etcd over TLS and finds its leader`() async throws {
       let certificates = try await Certificates()

@@ -4,7 +4,8 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// `keelson agent --hollow`: many nodes in one process, the real core of each on the real store.
+  /// `keelson agent --hollow`: many nodes in one process, each with the real agent core, against a
+  /// real store.
   @Suite struct `Hollow agents` {
     private func pod(_ uid: String) -> String {
       """

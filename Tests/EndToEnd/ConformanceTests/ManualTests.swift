@@ -3,7 +3,7 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// The pages of `Sources/Programs/Manual/Pages`, as a user reads them.
+  /// Tests the pages in `Sources/Programs/Manual/Pages` through `keelson help`.
   @Suite struct `The manual` {
     private static let root = Repository.root
     private static let directory = "\(root)/Sources/Programs/Manual/Pages"
@@ -75,7 +75,8 @@ extension Conformance {
       }
     }
 
-    /// Every line that begins with `keelson`, joined where a backslash ends it.
+    /// Returns the arguments of every line that starts with `keelson`, with continuation lines
+    /// joined.
     private static func examples(in page: String) -> [[String]] {
       let text = page.split(separator: "\\\n").joined()
       let lines = text.split(separator: "\n").filter { $0.hasPrefix("keelson ") }
@@ -84,7 +85,8 @@ extension Conformance {
       }
     }
 
-    /// The help of the command that an example calls: of `store lease` rather than of `store`.
+    /// Returns the help of the innermost command that an example calls, such as `store lease` and
+    /// not `store`.
     private static func help(
       on example: [String], _ keelson: Program, cache: inout [[String]: ProgramResult]
     ) async throws -> String {

@@ -3,7 +3,7 @@ import Linux
 import NodeAgent
 
 extension PodDirectory {
-  /// The process that holds the pod's lock; nil where none does.
+  /// Returns the process that holds the pod's lock, or nil if there is none.
   func supervisor() throws -> Process? {
     guard try isSupervised() else { return nil }
     return try lockHolder().map { Process(pid: $0.pid) }

@@ -3,14 +3,15 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// What the leader's process copies of one long value, in bytes of that value.
+  /// Measures how many bytes the leader copies for one large value, as a multiple of the value's
+  /// size.
   @Suite struct `A long put` {
     private static let source = "\(Repository.fixtures)/copies/copies.c"
 
     @Test func `is copied once out of the socket and three times behind that`() async throws {
       let cluster = try StoreCluster(members: 3)
       let library = "\(cluster.directory.path)/copies.so"
-      // Wherever the tests are compiled there is this one.
+      // clang is available wherever the tests are compiled.
       let compiler = try Program.locate("clang", package: "the Swift toolchain").get()
       let compiled = try await compiler.run(
         ["-O1", "-fno-builtin", "-shared", "-fPIC", "-o", library, Self.source])
@@ -29,7 +30,7 @@ extension Conformance {
         #expect(put.output == "OK\n", "\(put)")
         let copies = try Files.read("\(cluster.directory.path)/copies\(leader)").text
         let copied = copies.split(separator: "\n").compactMap { Int($0) }.reduce(0, +)
-        // A few kilobytes more or less: where frames begin and end, and short rests.
+        // Allow a few kilobytes of difference for frame boundaries and short remainders.
         let times = Double(copied) / Double(value.utf8.count)
         #expect(times > 3 && times < 4.05, "\(times)")
       } catch {

@@ -3,7 +3,7 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// Folders that released versions wrote, as `Fixtures/released/README.md` tells.
+  /// Cluster directories that released versions wrote; see `Fixtures/released/README.md`.
   @Suite struct `A folder of format 1` {
     private static func unpack(into directory: String) async throws {
       try Files.makeDirectories(directory, mode: 0o700)
@@ -16,7 +16,7 @@ extension Conformance {
       }
     }
 
-    /// Its processes were killed: members, agent, pods and all.
+    /// All of the fixture's processes were killed: the members, the agent and the pods.
     @Test func `goes on as a cluster, with every object and every key`() async throws {
       try await UpCluster.with { cluster in
         try await Self.unpack(into: cluster.path)
@@ -36,7 +36,7 @@ extension Conformance {
         ])
         #expect(settings.output.contains("color: blue"))
         #expect(settings.output.contains("note: after-the-checkpoint"))
-        // The pods' processes are gone; the agent finds its records and starts them again.
+        // The pods' processes no longer exist, so the agent restarts them from its records.
         try await eventually("both pods run", within: .seconds(60)) {
           let pods = try await cluster.runObjectCommand(["get", "pods"])
           let running = pods.output.split(separator: "\n").filter { $0.contains("Running") }

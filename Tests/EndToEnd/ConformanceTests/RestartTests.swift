@@ -3,7 +3,7 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// Clients that ask a member in the moment in which its port opens again.
+  /// Tests clients that send requests to a member just as its port reopens.
   @Suite struct `A member that is killed and started again` {
     @Test func `answers wholly or not at all, again and again under writes`() async throws {
       let kills = Conformance.isExhaustive ? 100 : 20
@@ -26,7 +26,8 @@ extension Conformance {
             ["watch", "written/", "--prefix"], in: cluster.directory, named: "watch")
           let found = try await reader.run(
             ["get", "written/", "--prefix", "--keys-only", "--consistency", "s"])
-          // Another write shows that the watch has begun, for what it tells is in order.
+          // An event for another write shows that the watch has started, because events are
+          // ordered.
           let watchedKeys = try await Self.awaitEvent(of: watch, by: writers)
           try await watch.kill()
           try Files.remove(watch.outputPath)
@@ -52,7 +53,7 @@ extension Conformance {
       }
     }
 
-    /// The keys that a watch has told, once it has told some.
+    /// Waits until a watch has reported some keys, and returns them.
     private static func awaitEvent(
       of watch: RunningProgram, by writers: Writers
     ) async throws -> Set<String> {

@@ -3,7 +3,7 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// Who may do what with which certificate, over real TLS.
+  /// Tests authorization by client certificate, over real TLS.
   @Suite struct `Certificate roles` {
     private static let document = """
       {"roles": [{"name": "node", "permissions": [
@@ -16,7 +16,7 @@ extension Conformance {
 
     private static let secret = "/registry/secrets/ns/db"
 
-    /// Three members with these roles, and keys that the tests ask for.
+    /// Runs `body` with three members that have these roles and the test keys.
     private static func serving(_ body: (StoreCluster) async throws -> Void) async throws {
       let certificates = try await Certificates(users: [
         ("root", "root"), ("n1", "node"), ("n10", "node"), ("guest", "unknown"),
@@ -50,22 +50,22 @@ extension Conformance {
     ]
 
     private static let refused: [(String, String)] = [
-      // Another node's keys: alone, by prefix, by range end, by name that begins alike.
+      // Another node's keys: by key, by prefix, by range end, and by a name with the same prefix.
       ("get /nodes/n2/desired/a", ""), ("get /nodes/n10/desired/a", ""),
       ("get /nodes/n1 --prefix", ""), ("get /nodes/ --prefix", ""),
       ("get /nodes/n1/ --from-key", ""), ("get /nodes/n1/ /nodes/n11", ""),
       ("get '' --prefix", ""), ("get /nodes/n1/ /nodes/n100 --keys-only", ""),
-      // What it may read but not write.
+      // Keys that the node may read but not write.
       ("put /nodes/n1/desired/a 1", ""), ("del /nodes/n1/desired/a", ""),
       ("put /network/x 1", ""), ("put /nodes/n1/heartbeat/x 1", ""),
       ("put /nodes/n10/actual/a 1", ""), ("put /nodes/n10/heartbeat 1", ""),
       ("del /nodes/n1/ --prefix", ""), ("del /nodes/n1/actual/ --from-key", ""),
-      // Every part of a transaction counts, taken or not.
+      // Every part of a transaction is authorized, even a branch that is not executed.
       ("txn", "mod(\"/nodes/n2/desired/a\") > \"0\"\n\n\nget /nodes/n1/desired/a\n\n"),
       ("txn", "\nput /nodes/n10/actual/a 1\n\n\n"),
       ("txn", "\nget /nodes/n1/desired/a\n\nget /nodes/n10/desired/a\n\n"),
       ("txn", "\ndel /nodes/n1/actual/ --prefix\ndel /nodes/n2/actual/ --prefix\n\n\n"),
-      // Others' kinds.
+      // Kinds that belong to other roles.
       ("get /registry/secrets/ns/db", ""), ("get /registry/pods/ns/p", ""),
     ]
 
@@ -84,7 +84,7 @@ extension Conformance {
         }
         let guest = try cluster.etcdctl(as: "guest")
         #expect(try await guest.run(["get", "/network/x"]).errors.contains("permission denied"))
-        // Nothing of what was refused has happened.
+        // None of the rejected requests had an effect.
         let keys = try await cluster.etcdctl().run(["get", "", "--prefix", "--keys-only"])
         #expect(!keys.output.contains("/nodes/n10/actual/a"))
         #expect(keys.output.contains("/nodes/n1/desired/a"))
@@ -120,7 +120,7 @@ extension Conformance {
           let exit = try await watch.waitForExit(within: .seconds(10))
           #expect(exit != .exited(code: 0))
         }
-        // etcdctl 3.4 drops the reason of a watch that ends later than it began.
+        // etcdctl 3.4 omits the reason if a watch is canceled after it has started.
         #expect(try watches[0].errors().contains("watch is canceled by the server"))
         #expect(try watches[1].errors().contains("etcdserver: permission denied"))
         #expect(try await node.run(["get", Self.secret]).status != 0)

@@ -3,8 +3,8 @@ import JSON
 import Linux
 import NodeAgent
 
-/// A store of three, two controller-managers, two schedulers and two nodes that run real processes:
-/// what a Deployment needs to be rolled out while parts of it are killed.
+/// A cluster for rolling out a Deployment while components are killed: three store members, two
+/// controller managers, two schedulers, and two nodes that run real processes.
 actor RolloutCluster {
   nonisolated let store: StoreCluster
   private let scratch: ScratchDirectory
@@ -12,7 +12,8 @@ actor RolloutCluster {
   private var programs: [String: RunningProgram] = [:]
   private var starts = 0
   private var version = 0
-  /// In the command of every process, so that they can be found on the host.
+  /// A token in the command line of every pod process, so that the processes can be found on the
+  /// host.
   private let token = 1_000_000_000 + Machine.randomWord() % 1_000_000_000
 
   static let replicas = 4
@@ -24,7 +25,7 @@ actor RolloutCluster {
     etcdctl = try store.etcdctl()
   }
 
-  /// Runs `body` with everything started; ends all processes whatever happens.
+  /// Starts everything, runs `body`, and stops all processes even if it throws.
   static func serving(_ body: (RolloutCluster) async throws -> Void) async throws {
     try await StoreCluster.serving(3) { store in
       let cluster = try RolloutCluster(store)
@@ -55,7 +56,7 @@ actor RolloutCluster {
 
   // MARK: - Programs
 
-  /// Starts one of the programs, or starts it again.
+  /// Starts or restarts one of the programs.
   func start(_ name: String) throws {
     starts += 1
     let keelson = try Program.keelson.get()
@@ -81,7 +82,7 @@ actor RolloutCluster {
     try await programs.removeValue(forKey: name)?.kill()
   }
 
-  /// The program that leads a reconciler: the oldest candidate names its process.
+  /// Returns the program that leads a reconciler. The oldest candidate identifies its process.
   func leader(of reconciler: String) async throws -> String {
     try await eventually("\(reconciler) has a leader that runs") {
       let found = try await etcdctl.run([
@@ -98,7 +99,7 @@ actor RolloutCluster {
     }
   }
 
-  /// A supervisor of a pod on the node; nil where none runs just now.
+  /// Returns the supervisor of a pod on the node, or nil if none is running.
   func supervisor(on node: String, choice: Int) throws -> Process? {
     let pods = "\(scratch.path)/\(node)/pods"
     guard Files.exists(pods) else { return nil }
@@ -118,7 +119,7 @@ actor RolloutCluster {
       "name": "web", "namespace": "default", "uid": "deployment-1",
       "creationTimestamp": "2026-11-22T17:30:00Z",
     ]
-    // A reconciler's annotations stay, and a change of what is wanted counts.
+    // Preserve the controller's annotations, and increase the generation for the spec change.
     var metadata = existing?["metadata"]?.object ?? first.object ?? JSONObject()
     metadata["generation"] = .number(
       JSONNumber((metadata["generation"]?.int64 ?? 0) + 1))
@@ -139,10 +140,10 @@ actor RolloutCluster {
       """)
   }
 
-  /// How long the processes of a version sleep: it tells them from all others.
+  /// Returns the sleep duration of a version's processes, which distinguishes them from all others.
   private func duration(_ version: Int) -> String { "\(90_000 + version).\(token)" }
 
-  /// Waits until the newest version runs as it should, in the store and on the host.
+  /// Waits until the newest version is rolled out, both in the store and on the host.
   func awaitConvergence(_ description: String) async throws {
     var last = ""
     try await eventually(description, within: .seconds(30)) {
@@ -153,7 +154,7 @@ actor RolloutCluster {
     }
   }
 
-  /// What is not as it should be; nil where everything is.
+  /// Describes a difference from the desired state, or returns nil if there is none.
   private func discrepancy() async throws -> String? {
     let processes = try processes()
     guard processes == [version: Self.replicas] else {
@@ -184,7 +185,7 @@ actor RolloutCluster {
     return nil
   }
 
-  /// How many processes of each version run on this host.
+  /// Returns the number of processes of each version on this host.
   private func processes() throws -> [Int: Int] {
     var counts: [Int: Int] = [:]
     for status in try ProcessStatus.all() where status.command == "sleep" && !status.isZombie {
@@ -192,7 +193,7 @@ actor RolloutCluster {
       do throws(Errno) {
         line = try Files.read("/proc/\(status.pid)/cmdline").text
       } catch {
-        // It has ended since.
+        // The process has exited in the meantime.
         continue
       }
       let words = line.split(separator: "\0")
@@ -229,7 +230,7 @@ actor RolloutCluster {
     }.joined(separator: "\n")
   }
 
-  /// Ends the programs, then every pod as a node that goes down would.
+  /// Stops the programs, and then every pod, as a node shutdown would.
   private func stopAll() async throws {
     for name in programs.keys.sorted() { try await kill(name) }
     for node in Self.nodes {

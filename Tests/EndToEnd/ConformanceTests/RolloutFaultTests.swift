@@ -3,8 +3,8 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// Each part is killed at five seeded moments under a running rollout; afterwards the store says
-  /// and the host runs what is wanted: no process is missing, none is left over.
+  /// Kills each component at five seeded moments during a rollout. Afterward, the store and the
+  /// host must match the desired state, with no missing or leftover processes.
   @Suite struct `A rollout of real processes` {
     private static let moments = 5
     private static let longestDelay = 600_000

@@ -3,7 +3,8 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// The scheduler under its own role and configuration, and `keelson why` on what real nodes say.
+  /// Tests the scheduler with its own role and configuration, and `keelson why` with reports from
+  /// real nodes.
   @Suite struct `Scheduling in a running cluster` {
     private static let configuration = """
       apiVersion: kubescheduler.config.k8s.io/v1

@@ -10,7 +10,7 @@ import Testing
 import Transport
 
 extension Conformance {
-  /// An API server in this process, before a store of its own, on real connections.
+  /// Runs an API server in this process, with its own store and real connections.
   @Suite struct `Watchers that do not read` {
     private static let stalledCount = 20
     private static let objects = 60
@@ -32,7 +32,8 @@ extension Conformance {
         }
         let watchers = try StalledWatchers(cluster)
         try watchers.run(stalledCount: Self.stalledCount, objects: Self.objects)
-        // What is sent to one that reads is 15 MiB: for all the others it would be 300.
+        // A watcher that reads receives 15 MiB. Buffering that for all the others would take 300
+        // MiB.
         #expect(watchers.bytesRead > Self.objects * Self.objectBytes)
         #expect(watchers.growth < 100 << 20, "\(watchers.growth) bytes more")
         #expect(watchers.endings.count == Self.stalledCount)
@@ -52,11 +53,12 @@ private final class StalledWatchers {
   private let tls: TLSContext
   private var streams: [HTTPConnection] = []
   private var heads = 0
-  /// What the client that reads has got.
+  /// The number of bytes that the reading client has received.
   private(set) var bytesRead = 0
-  /// Of each that did not read: what it found once it did, and whether the answer's end was there.
+  /// For each stalled client: the bytes that it received once it resumed, and whether the response
+  /// was complete.
   private(set) var endings: [(bytes: Int, isWhole: Bool)] = []
-  /// Of this process, in bytes.
+  /// The memory growth of this process, in bytes.
   private(set) var growth = 0
 
   init(_ cluster: UpCluster) throws {
@@ -98,7 +100,7 @@ private final class StalledWatchers {
         to: .init(endpoint, named: "localhost"), headTimeout: .seconds(20), handler: handler))
   }
 
-  /// How many watches the server has, as its metrics say.
+  /// Returns the number of open watches from the server's metrics.
   private func openWatchCount() throws -> Int? {
     let http = HTTPClient(loop: loop, settings: ChannelSettings(tls: tls))
     var page: Result<HTTPResponse, HTTPClientError>?

@@ -3,7 +3,7 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// What a member says when it cannot start, and what it survives.
+  /// Tests a member's startup errors, and the bad conditions that it survives.
   @Suite struct `A member` {
     @Test func `says that its port is in use`() async throws {
       let cluster = try StoreCluster(members: 1)
@@ -99,9 +99,9 @@ extension Conformance {
         let directory = "\(cluster.members[0].dataDirectory)/wal"
         let file = "\(directory)/\(try #require(try Files.list(directory).sorted().first))"
         var bytes = try Files.read(file).array
-        // In the middle of what was written, so below what later batches name as durable.
+        // Corrupt the middle of the written data, which later batches record as durable.
         let written = try #require(bytes.lastIndex { $0 != 0 })
-        // Batches fill whole sectors: what is zero may be padding that nothing reads.
+        // Batches are padded to full sectors, so a zero byte may be padding that is never read.
         let middle = try #require(bytes[(written / 2)...].firstIndex { $0 != 0 })
         bytes[middle] ^= 0x40
         try Files.replace(file, with: Bytes(bytes))
@@ -114,7 +114,7 @@ extension Conformance {
       }
     }
 
-    /// Needs root, as mounting does.
+    /// Requires root, in order to mount a file system.
     @Test func `on a full disk says so and loses nothing`() async throws {
       let cluster = try StoreCluster(members: 1)
       let directory = cluster.members[0].dataDirectory
@@ -173,7 +173,7 @@ extension Conformance {
           try Files.replace(file, with: Bytes(starts[round % starts.count] + garbage))
           let member = cluster.members[round % 3]
           for port in [member.clientPort, member.peerPort] {
-            // A member may close before all is read; what cat says to that does not matter.
+            // The member may close the connection early, so errors from cat are ignored.
             _ = try await bash.run(["-c", "cat \(file) > /dev/tcp/127.0.0.1/\(port)"])
           }
         }

@@ -3,7 +3,7 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// What etcdctl has no verbs for, against three of our own members over mutual TLS.
+  /// Tests the commands that etcdctl lacks, against three Keelson members over mutual TLS.
   @Suite struct `The store's own verbs` {
     private static let document = """
       {"roles": [{"name": "node", "permissions": [
@@ -17,7 +17,7 @@ extension Conformance {
       let directory: ScratchDirectory
       let certificates: Certificates
 
-      /// Our verbs with the client certificate of `user`.
+      /// Returns `keelson store` with the client certificate of `user`.
       func keelson(as user: String) throws -> Program {
         try Program.keelson.get().with(
           ["store"],

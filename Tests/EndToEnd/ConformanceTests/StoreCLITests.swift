@@ -2,12 +2,12 @@ import Base
 import Linux
 import Testing
 
-/// One call of a store command: its arguments, and what it reads.
+/// One invocation of a store command: its arguments and its standard input.
 private struct StoreInvocation: Sendable, CustomStringConvertible {
   let arguments: [String]
   var input = ""
 
-  /// Words by spaces; `''` is an empty word, `LEASE` the ID that the last grant gave.
+  /// Splits `line` at spaces. `''` is an empty argument, and `LEASE` is the ID from the last grant.
   init(_ line: String, input: String = "") {
     arguments = line.split(separator: " ").map { $0 == "''" ? "" : String($0) }
     self.input = input
@@ -18,12 +18,12 @@ private struct StoreInvocation: Sendable, CustomStringConvertible {
   }
 }
 
-/// What a step gave, without what no two runs share: times and the IDs of leases.
+/// The result of a step, without the values that differ between runs: times and lease IDs.
 private struct StoreInvocationResult: Equatable, Sendable, CustomStringConvertible {
   let status: Int32
   let output: String
-  /// The lines of standard error that are etcdctl's own: without its client's log and without usage
-  /// texts, and without the hints that follow ours.
+  /// The error lines from standard error, without etcdctl's client log and usage text, and without
+  /// Keelson's hints.
   let errors: [String]
 
   init(_ outcome: ProgramResult, lease: String) {
@@ -51,8 +51,8 @@ private struct StoreInvocationResult: Equatable, Sendable, CustomStringConvertib
   var description: String { "status \(status)\n\(output)\n\(errors.joined(separator: "\n"))" }
 }
 
-/// Runs the same steps by etcdctl and by our verbs, each against an etcd that starts empty at the
-/// same addresses (so that its IDs are the same), and compares what they print.
+/// Runs the same steps with etcdctl and with `keelson store`, and compares their output. Each runs
+/// against an empty etcd at the same addresses, so that the IDs match.
 private func compare(_ steps: [StoreInvocation]) async throws {
   let cluster = try StoreCluster(members: 1, server: .etcd)
   let url = cluster.clientURL(0)
@@ -94,7 +94,7 @@ private func run(_ steps: [StoreInvocation], by program: Program) async throws
 }
 
 extension Conformance {
-  /// Byte for byte what Debian's etcdctl 3.4 prints.
+  /// The output must match Debian's etcdctl 3.4 byte for byte.
   @Suite struct `The store's verbs` {
     @Test func `get, put and del print as etcdctl does`() async throws {
       var steps = [
@@ -228,7 +228,7 @@ extension Conformance {
         // A snapshot makes etcd commit its pending writes, which would change its size later.
         let saved = try await etcdctl.run(["snapshot", "save", "\(cluster.directory.path)/full.db"])
         #expect(saved.status == 0, "\(saved)")
-        // Reads only: both can ask the same member.
+        // These commands only read, so both programs can query the same member.
         for line in [
           "alarm list", "alarm list -w json", "endpoint status", "endpoint status -w json",
           "endpoint status -w fields", "endpoint status --cluster", "put a 1", "member list",
@@ -239,14 +239,14 @@ extension Conformance {
           #expect(maskingRaftIndexes(ours.output) == maskingRaftIndexes(theirs.output), "\(line)")
           #expect(ours.status == theirs.status && ours.errors == theirs.errors, "\(line)")
         }
-        // The words are those of etcdctl 3.5; 3.4 overlooks alarms.
+        // The message is that of etcdctl 3.5, because 3.4 ignores alarms.
         let health = try await keelson.run(["endpoint", "health"])
         #expect(health.status == 1 && health.errors.contains("Active Alarm(s): NOSPACE"))
         #expect(try await keelson.run(["alarm", "disarm"]).output.hasSuffix("alarm:NOSPACE \n"))
       }
     }
 
-    /// Without raft indexes, which the store's own upkeep moves.
+    /// Masks the Raft indexes, which the store's background work advances.
     private func maskingRaftIndexes(_ text: String) -> String {
       text.replacing(/"raft(Applied)?Index":[0-9]+/, with: "INDEX")
         .replacing(/"Raft(Applied)?Index" : [0-9]+/, with: "INDEX")
@@ -288,7 +288,7 @@ extension Conformance {
       }
     }
 
-    /// Both watch at once. First comes the history, then an event that happens while they watch.
+    /// Runs both watches concurrently. They first receive the history, and then a live event.
     private func compareWatches(
       _ arguments: [String], _ etcdctl: Program, _ keelson: Program, _ directory: ScratchDirectory
     ) async throws {
@@ -306,7 +306,7 @@ extension Conformance {
       try await ours.kill()
     }
 
-    /// Waits until both have said the same, and more than `length` bytes.
+    /// Waits until both programs have printed the same output, and more than `length` bytes.
     private func awaitSameOutput(
       _ ours: RunningProgram, _ theirs: RunningProgram, on what: String, beyond length: Int
     ) async throws {
@@ -381,7 +381,7 @@ extension Conformance {
         }
         #expect(try await run(["put", "a", "1"] + own + trusted).output == "OK\n")
         #expect(try await run(["get", "a"] + own + trusted).output == "a\n1\n")
-        // The peers' authority has not signed the client port's certificate.
+        // The peer CA has not signed the client port's certificate.
         let wrong = ["--cacert", certificates.authority(.peer)]
         let rejected = try await run(["get", "a"] + own + wrong)
         #expect(rejected.status == 1)
@@ -404,10 +404,10 @@ extension Conformance {
         #expect(try await keelson.run(["put", "k", "before"]).status == 0)
         let leader = try await cluster.leader()
         let hung = (leader + 1) % 3
-        // Keepalive finds a connection dead within 2 s here; 10 s and 6 s are the defaults.
+        // These flags detect a dead connection within 2 s. The defaults are 10 s and 6 s.
         let flags = ["--keepalive-time=1s", "--keepalive-timeout=1s"]
         var watches: [RunningProgram] = []
-        // Clients choose their first member by chance: of six, some are at the one that hangs.
+        // Clients choose their first member at random, so some of the six use the hung member.
         for _ in 0..<6 {
           watches.append(
             try keelson.start(["watch", "k", "--rev=1"] + flags, in: cluster.directory))

@@ -4,16 +4,16 @@ import Linux
 import NodeAgent
 import NodeAgentCore
 
-/// A cluster that `keelson up` made in a folder of its own, seen from outside.
+/// A black-box test cluster that `keelson up` created in its own directory.
 struct UpCluster {
   let scratch: ScratchDirectory
   let path: String
   private let keelson: Program
 
-  /// Runs `body` and ends all processes of the cluster whatever happens.
+  /// Runs `body`, and stops all of the cluster's processes even if it throws.
   ///
-  /// `wrap` gives what runs keelson, for another user; the folder `home` in the given one is
-  /// theirs.
+  /// `wrap` returns the program that runs keelson as another user, who owns the `home` subdirectory
+  /// of the given directory.
   static func with(
     as wrap: (Program, ScratchDirectory) async throws -> Program = { keelson, _ in keelson },
     _ body: (UpCluster) async throws -> Void
@@ -30,8 +30,8 @@ struct UpCluster {
     }
   }
 
-  /// A new cluster runs processes, so that no test here asks a registry or changes the host's
-  /// network. A later `up` has to remember that.
+  /// Runs a command. A new cluster uses the process runtime, so that no test contacts a registry or
+  /// changes the host's network. A later `up` must remember that setting.
   func run(_ arguments: [String], within limit: Duration = .seconds(60)) async throws
     -> ProgramResult
   {
@@ -40,7 +40,7 @@ struct UpCluster {
     return try await keelson.run(arguments + runtime + ["--dir", path], within: limit)
   }
 
-  /// A command about objects: it finds the store by the folder's `client.json`.
+  /// Runs an object command, which finds the store through the directory's `client.json`.
   func runObjectCommand(_ arguments: [String], input: String = "") async throws -> ProgramResult {
     try await keelson.with([], environment: ["KEELSON_DIR=\(path)"]).run(arguments, input: input)
   }
@@ -54,7 +54,7 @@ struct UpCluster {
     }
   }
 
-  /// etcdctl at the cluster's endpoints with the certificate of a client.
+  /// Returns etcdctl at the cluster's endpoints, with a client's certificate.
   func etcdctl(as user: String) throws -> Program {
     try etcdctl(at: endpoints(), ca: "client-ca", leaf: "clients/\(user)")
   }
@@ -74,7 +74,8 @@ struct UpCluster {
     return try Program.etcdctl.get().with(flags, environment: ["ETCDCTL_API=3"])
   }
 
-  /// How many ranges each member has served, as its metrics page says, in order of the endpoints.
+  /// Returns the number of range requests that each member has served, from its metrics, in
+  /// endpoint order.
   func rangesServed() async throws -> [String] {
     var counters: [String] = []
     for endpoint in try endpoints() {
@@ -89,13 +90,13 @@ struct UpCluster {
     return counters
   }
 
-  /// From `client.json`, which other clients read too.
+  /// Returns the endpoints from `client.json`, which other clients also read.
   func endpoints() throws -> [String] {
     let file = try JSONValue(parsing: Files.read("\(path)/client.json"))
     return (file["endpoints"]?.array ?? []).compactMap(\.string)
   }
 
-  /// Members, agents and the supervisor by name, as the folder says.
+  /// Returns the members, the agents and the supervisor by name, from the PID files.
   func processesByName() throws -> [String: ProcessIdentity] {
     var found: [String: ProcessIdentity] = [:]
     guard Files.exists("\(path)/run") else { return [:] }
@@ -110,7 +111,7 @@ struct UpCluster {
     try processesByName().values.sorted { $0.pid < $1.pid }
   }
 
-  /// Pods' supervisors, whoever they are.
+  /// Returns the PIDs of all pod supervisors.
   private func podSupervisors() throws -> [Int32] {
     guard Files.exists("\(path)/nodes") else { return [] }
     var found: [Int32] = []
@@ -124,7 +125,7 @@ struct UpCluster {
     return found
   }
 
-  /// Kills everything at once, the supervisor first.
+  /// Kills all processes, starting with the supervisor.
   func killAll() async throws {
     let boot = try HostIdentity.bootID()
     let processesByName = try processesByName()
@@ -138,7 +139,7 @@ struct UpCluster {
     }
   }
 
-  /// Waits until two looks a second apart find the same revision.
+  /// Waits until two checks, one second apart, find the same revision.
   func awaitNoWrites() async throws {
     let etcdctl = try etcdctl(as: "root")
     var last = ""

@@ -6,7 +6,8 @@ import NodeAgentCore
 import Testing
 
 extension Conformance {
-  /// `keelson up`, `status` and `down`: everything that runs is found through the cluster's folder.
+  /// Tests `keelson up`, `status` and `down`. All processes are found through the cluster
+  /// directory.
   @Suite struct `keelson up` {
     @Test func `shows the demo to its end, and down --purge leaves nothing`() async throws {
       try await UpCluster.with { cluster in
@@ -22,7 +23,7 @@ extension Conformance {
         ] {
           #expect(up.output.contains(line), "\(up.output)")
         }
-        // What it says to try works as it stands.
+        // The suggested command works as printed.
         let hint = up.output.split(separator: "ETCDCTL_API=3 ").dropFirst().first
         let shell = try Program.locate("sh", package: "dash").get()
         let tried = try await shell.run(["-c", "ETCDCTL_API=3 \(hint ?? "no hint")"])
@@ -47,7 +48,7 @@ extension Conformance {
         let before = try cluster.processes()
         try await cluster.expectSuccess(["up"])
         #expect(try cluster.processes() == before)
-        // As the power goes: nobody ends in order, and the files that name processes are stale.
+        // Simulate a power loss: no process shuts down cleanly, and the PID files are stale.
         try await cluster.killAll()
         let status = try await cluster.run(["status"])
         #expect(status.status == 1)
@@ -81,7 +82,7 @@ extension Conformance {
         let second = try cluster.processesByName()
         let supervisor = try #require(second["supervise"])
         try Process(pid: supervisor.pid).signal(.kill)
-        // A killed process dies when it next gets a processor; `up` would still find it.
+        // A killed process exits only when it is next scheduled, so `up` could still find it.
         try await eventually("the supervisor is dead") {
           try supervisor.isAlive(boot: boot) ? nil : true
         }
@@ -89,7 +90,7 @@ extension Conformance {
         let third = try cluster.processesByName()
         #expect(third["supervise"] != second["supervise"])
         for name in ["s1", "s2", "s3", "n1"] { #expect(third[name] == second[name]) }
-        // Taken over, not only left alone: it is started again after its end.
+        // An adopted process is also restarted when it exits.
         try Process(pid: #require(third["n1"]).pid).signal(.kill)
         try await eventually("the adopted agent is started again", within: .seconds(20)) {
           try cluster.processesByName()["n1"] != third["n1"] ? true : nil
@@ -99,7 +100,7 @@ extension Conformance {
 
     @Test func `ports that are taken give way to free ones, which are remembered`() async throws {
       try await UpCluster.with { cluster in
-        // Held by this test, or by another program already: taken either way.
+        // The port is in use either way: by this test, or already by another program.
         let holder = try? ListeningSocket(port: 12_379)
         let up = try await cluster.run(["up", "--members", "1"], within: .seconds(60))
         #expect(up.status == 0, "\(up)")
@@ -154,11 +155,11 @@ extension Conformance {
       let setpriv = try Program.locate("setpriv", package: "util-linux").get()
       let install = try Program.locate("install", package: "coreutils").get()
       guard Machine.userID == 0 else {
-        // Then every other test here runs without root.
+        // In this case, every other test here also runs without root.
         return try await UpCluster.with { try await $0.expectSuccess(["up", "--members", "1"]) }
       }
       try await UpCluster.with(as: { keelson, directory in
-        // A user that owns nothing but this folder, and may not read the build's.
+        // Use a user who owns only this directory, and who cannot read the build directory.
         try Files.setMode(directory.path, 0o755)
         let home = "\(directory.path)/home"
         let created = try await install.run(["-d", "-o", "65534", "-m", "755", home])
@@ -184,7 +185,7 @@ extension Conformance {
           let shown = try await cluster.runObjectCommand(["get", "pod", "a"])
           return shown.output.contains("1/1     Running") ? true : nil
         }
-        // The node says which limits it does not keep.
+        // The node reports which limits it does not enforce.
         let node = try await cluster.etcdctl(as: "root").run(
           ["get", "/nodes/n1/actual/node", "--print-value-only"])
         let isolation = try JSONValue(parsing: Bytes(node.output))["isolation"]
@@ -240,17 +241,17 @@ extension Conformance {
             sum + (try ProcessStatus.read(pid: process.pid)?.cpuTime ?? .zero)
           }
         }
-        // Elections and first reports are over once nothing is written any more.
+        // The elections and initial reports are complete once there are no more writes.
         try await cluster.awaitNoWrites()
         let ranges = try await cluster.rangesServed()
         #expect(ranges.count == 3)
         let before = try cpuTimeUsed()
         let startTime = Machine.now()
-        // Nothing is waited for: the time itself is what is measured.
+        // This sleep is the measurement period, not a wait for a condition.
         try await Task.sleep(for: .seconds(Conformance.isExhaustive ? 60 : 20))
         let share = (try cpuTimeUsed() - before) / (Machine.now() - startTime)
         #expect(try await cluster.rangesServed() == ranges)
-        // The counters do count.
+        // Verify that the counters do increase on a read.
         #expect(try await cluster.etcdctl(as: "root").run(["get", "no-such-key"]).status == 0)
         #expect(try await cluster.rangesServed() != ranges)
         #expect(share < 0.03)

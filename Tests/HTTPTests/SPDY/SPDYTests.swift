@@ -4,8 +4,8 @@ import HTTP
 import Testing
 
 @Suite struct `SPDY frames` {
-  /// Python's zlib compressed the two header blocks, with the dictionary out of kubectl's binary.
-  /// Behind them come a WINDOW_UPDATE, data, a ping and a reset.
+  /// The two header blocks were compressed with Python's zlib, using the dictionary from kubectl's
+  /// binary. They are followed by a WINDOW_UPDATE, data, a ping and a reset.
   private static let sample = [
     "800300010100002d0000000100000000000078f9e3c6a7c202e50e703a2b294a4dcc851625aca9a0",
     "80c652c670211c07000000ffff",

@@ -3,8 +3,8 @@ import HTTP
 import Testing
 
 @Suite struct `WebSocket frames` {
-  /// The masked "Hello" of RFC 6455 §5.7, and then three fragments with a ping between them, each
-  /// with another form of length.
+  /// The masked "Hello" of RFC 6455 §5.7, then three fragments with a ping between them, each with
+  /// a different length encoding.
   private static let sample = [
     "818537fa213d7f9f4d5158", "02810100000060", "898000000000", "00fe00010000000062",
     "80ff00000000000000010000000063",

@@ -2,7 +2,7 @@ import Base
 import KVStore
 import Testing
 
-/// That etcd reads these files, and that its own are read, is shown by `Tests/EndToEnd/store`.
+/// `Tests/EndToEnd/store` tests interoperability with etcd in both directions.
 @Suite struct `Files of bbolt` {
   private typealias Buckets = [(name: Bytes, entries: [BoltEntry])]
 
@@ -42,7 +42,7 @@ import Testing
     return buckets
   }
 
-  /// The most make a tree of three levels.
+  /// The largest count produces a tree of three levels.
   @Test(arguments: [0, 1, 20, 8_000])
   func `are read back as they were written`(count: Int) throws {
     var random = PRNG(seed: UInt64(count))
@@ -68,7 +68,7 @@ import Testing
     for _ in 0..<3_000 {
       var damaged = original
       for _ in 0...random.below(6) {
-        // What says where things are stands at the start of a page.
+        // The structural fields are at the start of a page.
         let offset = 4096 * random.below(original.count / 4096) + random.below(96)
         damaged[offset] = UInt8(truncatingIfNeeded: random.next())
       }

@@ -8,11 +8,11 @@ import Testing
 
 @testable import MesosCore
 
-/// A `Marathon` whose deployments are stored. No pod ever runs.
+/// A test fixture for `Marathon` that stores its deployments. No pod ever runs.
 struct MarathonFixture {
   var marathon = Marathon(defaultImage: "busybox")
   var cache = ControllerCache()
-  /// The clock stands still, and versions must differ all the same.
+  /// The clock is fixed, and versions must still be distinct.
   let now = WallTime(milliseconds: 1_800_000_000_000)
 
   init() {
@@ -32,13 +32,13 @@ struct MarathonFixture {
     return response
   }
 
-  /// Posts the app `/a` with a command and these further members.
+  /// Posts the app `/a` with a command and the given additional JSON members.
   @discardableResult
   mutating func post(_ members: String) throws -> MarathonResponse {
     try call("POST", "/v2/apps", #"{"id": "a", "cmd": "true", \#(members)}"#)
   }
 
-  /// Returns the ids of the apps for which the controller writes now.
+  /// Reconciles and returns the IDs of the apps for which the controller has writes.
   mutating func writtenApps() -> [String] {
     marathon.reconcile(.everything, in: cache, now: now).plans.keys.filter { $0.hasPrefix("/") }
       .sorted()

@@ -29,7 +29,7 @@ import Testing
     #expect(fill(resources(9, 18), with: [resources(1, 4), resources(3, 1)]) == [3, 2])
   }
 
-  /// These are the paper's Pareto efficiency and envy-freeness, for tasks that cannot be divided.
+  /// Checks the paper's Pareto efficiency and envy-freeness properties for indivisible tasks.
   @Test func `no task fits into the rest, and none envies another beyond one task`() {
     for seed in 0..<UInt64(300) {
       var random = PRNG(seed: seed)

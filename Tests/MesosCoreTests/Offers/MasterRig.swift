@@ -6,7 +6,8 @@ import ReconcilerKit
 
 @testable import MesosCore
 
-/// A master with a node of four cores, all of which its one framework has just been offered.
+/// A test fixture with a master and one four-core node, which has just been offered in full to the
+/// only framework.
 struct MasterRig {
   var master = Master(defaultImage: "busybox", seed: 1)
   var cache = ControllerCache()
@@ -24,7 +25,7 @@ struct MasterRig {
     runUntilIdle()
   }
 
-  /// This is the body of an ACCEPT that launches one task on the first offer.
+  /// The body of an ACCEPT call that launches one task on the first offer.
   var acceptBody: JSONValue {
     [
       "offer_ids": [sentEvents("offers").first?["offers"]?[0]?["id"] ?? .null],
@@ -74,7 +75,7 @@ struct MasterRig {
     return step
   }
 
-  /// Carries out the master's writes until it has none. Every pod is bound at once.
+  /// Applies the master's writes until there are none left. Every pod is bound immediately.
   mutating func runUntilIdle(after seconds: Int64 = 0) {
     now = WallTime(milliseconds: now.milliseconds + seconds * 1000)
     while let (name, writes) = reconcile().plans.min(by: { $0.key < $1.key }) {

@@ -3,10 +3,10 @@ import JSON
 import MonitoringCore
 import PromQL
 
-/// A shell for a `Ruler`, in memory. It scrapes the metric `load` each second.
+/// An in-memory driver for a `Ruler`. It scrapes the metric `load` each second.
 final class RulerRig {
   private(set) var ruler = Ruler(externalURL: "http://monitor")
-  /// The metric has these values, by the label `host`.
+  /// The values of the metric, keyed by the label `host`.
   var load: [String: Double] = [:]
   var response = Integration.DeliveryResult.status(200)
   private(set) var posts: [(second: Int64, body: JSONValue)] = []
@@ -26,7 +26,7 @@ final class RulerRig {
     try apply(rules: rules, receivers: receivers)
   }
 
-  /// Tells each post in short: its second, and each alert's host and status.
+  /// A summary of each post: its time in seconds, and the host and status of each alert.
   var postSummaries: [String] {
     posts.map { second, body in
       (body["alerts"]?.array ?? body.array ?? []).reduce("\(second):") {
@@ -35,7 +35,7 @@ final class RulerRig {
     }
   }
 
-  /// The rules lie in the namespace `shop`, and are evaluated each second.
+  /// Applies the rules in the namespace `shop`, where they are evaluated each second.
   func apply(rules: String, receivers: String = receivers, in namespace: String = "shop") throws {
     objects = [
       .configurations([try Self.object(receivers, in: namespace)]),

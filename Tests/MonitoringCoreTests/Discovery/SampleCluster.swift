@@ -2,7 +2,8 @@ import Base
 import JSON
 import MonitoringCore
 
-/// The pod `shop/web-1` behind the Service `shop/web`, and whatever a test adds.
+/// A test cluster with the pod `shop/web-1` behind the Service `shop/web`. Tests can add more
+/// objects.
 struct SampleCluster {
   var collections: [String: [JSONValue]] = [:]
 

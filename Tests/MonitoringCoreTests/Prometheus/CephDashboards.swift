@@ -3,11 +3,11 @@ import JSON
 import PromQL
 import Testing
 
-/// The queries of Debian's `ceph-grafana-dashboards`, and series that they find.
+/// The queries of Debian's `ceph-grafana-dashboards`, and synthetic series that match them.
 struct CephDashboards {
-  /// The panels' distinct queries, with values in the place of Grafana's variables.
+  /// The distinct panel queries, with values substituted for Grafana's variables.
   private(set) var queries: Set<String> = []
-  /// The distinct calls of Grafana's `label_values`, which fill those variables.
+  /// The distinct Grafana `label_values` calls that populate the dashboard variables.
   private(set) var variableQueries: Set<String> = []
 
   private static let variables = [
@@ -17,7 +17,7 @@ struct CephDashboards {
     "pool_name": "pool.*", "image": "image1", "code": "2xx", "ingress_service": "host.*",
   ]
 
-  /// A metric has the labels of each entry whose pattern its name holds. `#` is the host's number.
+  /// A metric gets the labels of each entry whose key occurs in its name. `#` is the host number.
   private static let labels: KeyValuePairs<String, [String: String]> = [
     "_": ["job": "ceph", "instance": "host#:9100"],
     "node_cpu": ["mode": "idle"],
@@ -61,7 +61,7 @@ struct CephDashboards {
     }
   }
 
-  /// Makes each metric that the queries name for three hosts.
+  /// Generates series on three hosts for each metric that the queries reference.
   func series() throws -> [TimeSeries] {
     let text = queries.union(variableQueries).joined(separator: " ")
     let names = Set(text.matches(of: /(?:ceph|node|haproxy|bonding)_\w+/).map { String($0.0) })
@@ -78,7 +78,7 @@ struct CephDashboards {
         if own.updateValue("user", forKey: "mode") != nil { generator.add(name, own, .counter()) }
       }
     }
-    // One panel shows something only while this metric is absent.
+    // One panel has data only while this metric is absent.
     return generator.all.map { series in
       let isLate = series.labels["__name__"] == "ceph_bluefs_wal_total_bytes"
       return TimeSeries(

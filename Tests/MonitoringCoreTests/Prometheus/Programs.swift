@@ -2,13 +2,14 @@ import Base
 import Foundation
 import Testing
 
-/// Returns the file, or fails and names its Debian package.
+/// Returns the URL of the file, or fails the test with the name of the Debian package to install.
 func installed(_ path: String, by package: String) throws -> URL {
   try #require(FileManager.default.fileExists(atPath: path), "apt-get install \(package)")
   return URL(filePath: path)
 }
 
-/// Returns a program of Debian's package prometheus, which is unpacked and not installed.
+/// Returns the URL of a program from the Debian package prometheus, which is unpacked but not
+/// installed.
 func prometheusProgram(_ name: String) throws -> URL {
   let url = URL(filePath: #filePath).appending(path: "../../../../.build/lab/bin/\(name)")
     .standardized
@@ -18,7 +19,7 @@ func prometheusProgram(_ name: String) throws -> URL {
   return url
 }
 
-/// Runs a program that has to succeed.
+/// Runs a program and returns its output. Fails the test if the exit status is not zero.
 func output(of program: URL, _ arguments: [String]) throws -> Data {
   let (process, pipe) = (Process(), Pipe())
   (process.executableURL, process.arguments) = (program, arguments)
@@ -32,7 +33,7 @@ func output(of program: URL, _ arguments: [String]) throws -> Data {
 
 func contents(of file: URL) throws -> Bytes { Bytes(Array(try Data(contentsOf: file))) }
 
-/// A temporary folder, which is removed with this object.
+/// A temporary directory that is removed when this object is deinitialized.
 final class ScratchDirectory {
   let url = FileManager.default.temporaryDirectory.appending(path: "keelson-\(UUID())")
 
@@ -42,7 +43,7 @@ final class ScratchDirectory {
 
   deinit { try? FileManager.default.removeItem(at: url) }
 
-  /// Returns the file's path.
+  /// Writes a file and returns its path.
   func write(_ bytes: Bytes, to name: String) throws -> String {
     let file = url.appending(path: name)
     try Data(bytes.array).write(to: file)

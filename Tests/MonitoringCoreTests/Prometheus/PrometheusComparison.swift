@@ -5,7 +5,7 @@ import MonitoringCore
 import PromQL
 import Testing
 
-/// One request to Prometheus' API.
+/// A request to the Prometheus HTTP API.
 struct PrometheusAPIRequest: CustomStringConvertible {
   let path: String
   let parameters: [(String, String)]
@@ -15,7 +15,7 @@ struct PrometheusAPIRequest: CustomStringConvertible {
     self.parameters = parameters.map { ($0, $1) }
   }
 
-  /// Times count seconds from the first of the made-up samples.
+  /// Returns an instant query. Times are in seconds since the first synthetic sample.
   static func instant(_ query: String, at time: Double = 1500) -> PrometheusAPIRequest {
     PrometheusAPIRequest("query", ["query": query, "time": SyntheticSeries.time(time)])
   }
@@ -49,7 +49,8 @@ struct PrometheusAPIResponse {
 
   var hasData: Bool { (json["data"]?["result"] ?? json["data"])?.array?.isEmpty == false }
 
-  /// Prometheus promises no order for an instant vector, and often has another one in each run.
+  /// The result in sorted order. Prometheus does not guarantee the order of an instant vector, and
+  /// it often varies between runs.
   fileprivate var result: JSONValue {
     guard let data = json["data"], let result = data["result"]?.array else { return json }
     let keyed = result.map { (key: $0["metric"]?.text() ?? "", series: $0) }
@@ -57,15 +58,16 @@ struct PrometheusAPIResponse {
   }
 }
 
-/// Asks Keelson and Prometheus the same, over the same samples.
+/// Sends the same requests to Keelson and Prometheus over the same samples, and compares the
+/// responses.
 enum PrometheusComparison {
-  /// The status and the whole JSON are the same.
+  /// The status and the complete JSON body must be equal.
   case exact
-  /// The status, the labels and the times are the same. Values may differ by a billionth of
-  /// their size, or of 1 if they are smaller, since sums are taken in another order.
+  /// The status, labels and timestamps must be equal. Values may differ by 1e-9 (relative, or
+  /// absolute below 1), because the summation order differs.
   case rounded
 
-  /// Records an issue for each answer that differs, and returns those of Prometheus.
+  /// Records an issue for each response that differs, and returns the Prometheus responses.
   @discardableResult
   func run(_ requests: [PrometheusAPIRequest], over series: [TimeSeries]) throws
     -> [PrometheusAPIResponse]
@@ -91,7 +93,7 @@ enum PrometheusComparison {
   )? {
     guard actual.status == expected.status else { return (actual.json, expected.json) }
     if self == .exact { return actual.json == expected.json ? nil : (actual.json, expected.json) }
-    // A query may fail for several reasons, and either side tells the first that it meets.
+    // A query may fail for several reasons, and each side reports the first one it finds.
     return expected.status == 200 ? difference(actual.result, expected.result) : nil
   }
 

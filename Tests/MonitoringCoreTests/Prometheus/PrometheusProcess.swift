@@ -4,9 +4,9 @@ import JSON
 import PromQL
 import Testing
 
-/// Debian's prometheus on loopback, without targets, holding the given samples.
+/// Runs Debian's prometheus on loopback with no targets, loaded with the given samples.
 ///
-/// They reach it by remote write, since an OpenMetrics file cannot carry stale markers.
+/// The samples are sent by remote write, because an OpenMetrics file cannot contain stale markers.
 final class PrometheusProcess {
   private let directory: ScratchDirectory
   private let process = Process()
@@ -34,7 +34,7 @@ final class PrometheusProcess {
     process.waitUntilExit()
   }
 
-  /// One run of curl asks all questions.
+  /// Sends all requests with a single curl invocation and returns the responses.
   func responses(to requests: [PrometheusAPIRequest]) throws -> [PrometheusAPIResponse] {
     let urls = requests.map { "url = \"http://\(address)\($0.target)\"\n" }.joined()
     let list = try directory.write(Bytes(urls), to: "urls")

@@ -6,7 +6,8 @@ import Testing
 
 @testable import MonitoringCore
 
-/// Keelson expands templates, and `promtool test rules` judges whether Prometheus gets the same.
+/// Keelson expands templates, and `promtool test rules` verifies that Prometheus produces the same
+/// text.
 @Suite struct `Rules beside Prometheus` {
   @Test(arguments: [
     0, 0.125, -0.000_012_345, 2.5, 59.9996, 999_999.5, 1_709_251_200.25, .nan, .infinity,
@@ -31,7 +32,7 @@ import Testing
     try compare(templates.split(separator: "\n").map(String.init), value: value)
   }
 
-  /// `KEELSON_RULES` names another folder, of rule files or PrometheusRules.
+  /// Set `KEELSON_RULES` to use another directory of rule files or PrometheusRules.
   @Test func `those of Ceph are read, and their templates give the same texts`() throws {
     let path = ProcessInfo.processInfo.environment["KEELSON_RULES"] ?? "/etc/prometheus/ceph"
     let directory = try installed(path, by: "ceph-prometheus-alerts")
@@ -55,7 +56,7 @@ import Testing
   private func compare(_ templates: [String], value: Double) throws {
     let labels: Labels = ["__name__": "m", "job": "api", "instance": "a.example:80"]
     var source = [TimeSeries(labels: labels, samples: [Sample(time: 0, value: value)])]
-    // Ceph's templates ask which of its daemons are down.
+    // Ceph's templates query which Ceph daemons are down.
     for name in Set(templates.joined().matches(of: /ceph_\w+/).map { String($0.0) }) {
       let daemon: Labels = ["__name__": name, "ceph_daemon": "osd.1", "hostname": "a"]
       source.append(TimeSeries(labels: daemon, samples: [Sample(time: 0, value: 0)]))

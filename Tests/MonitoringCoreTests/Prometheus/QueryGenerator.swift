@@ -1,10 +1,11 @@
 import Base
 
-/// Makes seeded queries over `SyntheticSeries.service`, of all operators, aggregations and functions.
+/// Generates queries over `SyntheticSeries.service` from a seed, covering all operators,
+/// aggregations and functions.
 ///
-/// Prometheus adds series up in an order that changes from run to run, and breaks ties so. An
-/// operation that would turn the last bit into a visible difference, such as `floor` or `==`, is
-/// therefore given only exact operands: those that are the same to the bit in each run.
+/// The order in which Prometheus sums series and breaks ties varies between runs. Operations that
+/// amplify a last-bit difference, such as `floor` or `==`, therefore get only exact operands, which
+/// are bit-identical in every run.
 final class QueryGenerator {
   private var random: PRNG
 
@@ -14,7 +15,7 @@ final class QueryGenerator {
     random = PRNG(seed: seed)
   }
 
-  /// Returns one query, asked at an instant and over a range.
+  /// Returns an instant request and a range request for one generated query.
   func requests() -> [PrometheusAPIRequest] {
     let depth = random.pick([1, 2, 2, 3, 3, 4])
     let query = random.chance(Ratio(1, in: 20)) ? scalar(depth) : vector(depth, isExact: false)
@@ -73,7 +74,7 @@ final class QueryGenerator {
       { [self] in "\(randomWord(dates))(\(random.pick(["", "temperature * 1e8"])))" },
       { [self] in "absent(\(vector(depth)) unless level > 0)" },
       { [self] in
-        // In `timestamp` Prometheus 2.42 overlooks the offset of a selector that also has `@`.
+        // In `timestamp`, Prometheus 2.42 ignores the offset of a selector that also has `@`.
         "timestamp(\(vector(depth).replacing(/@ \S+ offset/, with: "offset")))"
       },
       { [self] in "vector(\(scalar(depth)))" },
@@ -85,7 +86,7 @@ final class QueryGenerator {
 
   private func windowCall(_ depth: Int) -> String {
     let range = range(depth)
-    // In `predict_linear` Prometheus 2.42 lets a window with `@` slide off its samples.
+    // In `predict_linear`, Prometheus 2.42 moves a window with `@` away from its samples.
     let moving = range.contains("@") ? "temperature[5m]" : range
     return random.pick([
       "\(randomWord("rate increase delta"))(\(range))",

@@ -14,7 +14,7 @@ import Testing
     report(responses, of: queries.count, minDataFraction: 0.95)
   }
 
-  /// `KEELSON_QUERY_SEED` and `KEELSON_QUERIES` choose other samples and queries, and more of them.
+  /// Set `KEELSON_QUERY_SEED` and `KEELSON_QUERIES` to change the seed and the number of queries.
   @Test func `generated ones get the same answers`() throws {
     let environment = ProcessInfo.processInfo.environment
     let first = environment["KEELSON_QUERY_SEED"].flatMap { UInt64($0) } ?? 1
@@ -59,7 +59,8 @@ import Testing
       holt_winters(info[5m], 0.5, 0); rate({job="api"}[9m]); {job="api"} * on (job) group_left info
       """#
     try compare(queries) { $0.status != 200 }
-    // For these Keelson names the whole word, what it expects, or the exact column.
+    // For these queries, Keelson's message has the full token, the expected token or the exact
+    // column.
     let reworded = ["1x", "up[5m:1m:1m]", "up)", ""].map { PrometheusAPIRequest.instant($0) }
     try PrometheusComparison.rounded.run(reworded, over: SyntheticSeries.service(seed: 1))
   }
@@ -92,7 +93,7 @@ import Testing
     try PrometheusComparison.exact.run(requests, over: SyntheticSeries.service(seed: 1))
   }
 
-  /// The queries are parted by semicolons and lines.
+  /// Compares the results of `queries`, which are separated by semicolons or newlines.
   private func compare(_ queries: String, expecting isExpected: (PrometheusAPIResponse) -> Bool)
     throws
   {
@@ -106,7 +107,8 @@ import Testing
     }
   }
 
-  /// Two empty answers agree too easily, so most must have data.
+  /// Prints statistics and checks that enough responses have data, because empty responses match
+  /// trivially.
   private func report(
     _ responses: [PrometheusAPIResponse], of queries: Int, minDataFraction: Double
   ) {

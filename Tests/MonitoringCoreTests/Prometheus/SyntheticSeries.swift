@@ -1,7 +1,7 @@
 import Base
 import PromQL
 
-/// Makes 40 minutes of seeded samples. They lie around the midnight that ends a leap day.
+/// Generates 40 minutes of samples from a seed, around the midnight at the end of a leap day.
 struct SyntheticSeries {
   private(set) var all: [TimeSeries] = []
   private var random: PRNG
@@ -10,7 +10,7 @@ struct SyntheticSeries {
   static let names = ["requests_total", "errors_total", "temperature", "level", "odd", "info"]
 
   enum Shape {
-    /// It rises, and now and then begins again at zero.
+    /// An increasing value that occasionally resets to zero.
     case counter(scale: Double = 10)
     case gauge(scale: Double)
     case oneOf([Double])
@@ -20,10 +20,11 @@ struct SyntheticSeries {
     random = PRNG(seed: seed)
   }
 
-  /// Writes seconds since the first sample as a time of the API.
+  /// Formats seconds since the first sample as an API timestamp.
   static func time(_ seconds: Double) -> String { String(Double(startSeconds) + seconds) }
 
-  /// Makes the series of a small service, with gaps, ends, resets and values that are no numbers.
+  /// Generates the series of a small service, with gaps, ended series, counter resets and
+  /// non-finite values.
   static func service(seed: UInt64) -> [TimeSeries] {
     var generator = SyntheticSeries(seed: seed)
     for (job, host, zone) in [
@@ -47,7 +48,8 @@ struct SyntheticSeries {
     return generator.all
   }
 
-  /// Half of the series are scraped on the second, so that samples lie on the ends of windows.
+  /// Adds a series. Half of the series are scraped at exact seconds, so that samples fall on window
+  /// boundaries.
   mutating func add(
     _ name: String, _ labels: [String: String], _ shape: Shape, hasGaps: Bool = false
   ) {

@@ -3,7 +3,7 @@ import MonitoringCore
 import PromQL
 import Testing
 
-/// `PrometheusTests` compare the answers that Prometheus 2.42 can give for samples of the past.
+/// `PrometheusTests` cover the responses that Prometheus 2.42 can give for historical samples.
 @Suite struct `The query API` {
   private let source = [
     TimeSeries(labels: ["__name__": "a", "b": "\"\n"], samples: [Sample(time: 5, value: 1.5)]),

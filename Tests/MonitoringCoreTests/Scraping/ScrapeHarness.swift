@@ -33,7 +33,7 @@ final class ScrapeHarness {
     return found
   }
 
-  /// Returns the values of a metric with one series. Nil stands for a stale marker.
+  /// Returns the values of a metric that has one series. Nil represents a stale marker.
   func values(_ name: String) throws -> [Double?] {
     try series(name).values.joined().map { $0.isStale ? nil : $0.value }
   }

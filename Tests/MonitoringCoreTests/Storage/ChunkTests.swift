@@ -53,7 +53,7 @@ import Testing
     var random = PRNG(seed: 1)
     #expect(bitsPerSample { _ in 0.1 + 0.2 } == 1)
     #expect(bitsPerSample { Double(1_000_000 + $0 * 15) } <= 3)
-    // Each of these has six bits of noise.
+    // Each of these series has six bits of entropy per sample.
     #expect(bitsPerSample { Double($0 * 100_000 + random.below(64)) } <= 10)
     #expect(bitsPerSample { _ in Double(3600 + random.below(64)) / 100 } <= 10)
     #expect(bitsPerSample { _ in Double((90_000 + random.below(64)) * 4096) } <= 10)

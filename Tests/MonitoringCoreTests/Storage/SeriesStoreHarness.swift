@@ -2,11 +2,12 @@ import Base
 import MonitoringCore
 import PromQL
 
-/// A folder in memory. A write that finds no room leaves the part that fits, as a real one does.
+/// An in-memory directory. As on a real disk, a write that exceeds the capacity stores the part
+/// that fits.
 final class MemoryDisk: Disk {
   var files: [FilePath: [UInt8]] = [:]
   var capacity = Int.max
-  /// This hears of the files after every operation, which are what a kill would leave.
+  /// Called after every operation with the files as a crash at that point would leave them.
   var onChange: ([FilePath: [UInt8]]) -> Void = { _ in }
 
   var usedBytes: Int { files.values.reduce(0) { $0 + $1.count } }
@@ -40,7 +41,7 @@ final class MemoryDisk: Disk {
   }
 }
 
-/// A sample that is compared by its bits, so that NaNs and the sign of zero count.
+/// A sample that is compared by bit pattern, so that NaNs and the sign of zero are significant.
 struct BitExactSample: Equatable {
   let time: Int64
   let bits: UInt64
@@ -50,7 +51,7 @@ struct BitExactSample: Equatable {
   }
 }
 
-/// A store on a disk in memory, beside a plain list of all that was appended.
+/// A series store on an in-memory disk, with a reference list of all appended samples.
 final class SeriesStoreHarness {
   let disk = MemoryDisk()
   var store: SeriesStore
@@ -92,7 +93,7 @@ final class SeriesStoreHarness {
     step(.tick)
   }
 
-  /// Appends to three series again and again.
+  /// Appends a sample to each of three series `count` times, advancing the clock after each round.
   func scrape(times count: Int, every seconds: Int64) {
     for round in 0..<count {
       for name in ["a", "b", "c"] { append(Double(round * round) / 10, to: ["__name__": name]) }

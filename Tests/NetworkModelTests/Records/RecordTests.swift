@@ -72,7 +72,8 @@ import Testing
     #expect(try TableFile.records(in: file) == expected)
   }
 
-  /// Stores hold these bytes, so they must stay. They are written by hand from the format's rules.
+  /// These bytes are persisted in stores and must not change. They are written by hand from the
+  /// format's rules.
   @Test func `keys and values have their documented form`() throws {
     let port = NamedPort(name: "p", transport: .udp, number: 300)
     let address = IPAddress(.v4, bits: 9)
@@ -119,7 +120,7 @@ import Testing
       #expect(record.key.bytes == key && NetworkKey(key) == record.key)
       #expect(record.value?.array == value)
       #expect(try NetworkChange(key: record.key, value: Bytes(value)) == record)
-      // A later release writes the empty fields too, and its own behind them.
+      // A later release also writes the empty fields, followed by its new fields.
       #expect(
         try NetworkChange(key: record.key, value: Bytes(value + [0, 0, 0, 0, 0, 0, 0, 42]))
           == record)
@@ -168,7 +169,7 @@ import Testing
     for record in records {
       let value = try #require(record.value)
       for length in 0..<value.count {
-        // Only the value that an earlier release would have written may be read.
+        // A truncated value may decode only if an earlier release would have written it.
         let shorter = try? NetworkChange(key: record.key, value: value.prefix(length))
         #expect(shorter == nil || shorter?.value == value.prefix(length))
       }

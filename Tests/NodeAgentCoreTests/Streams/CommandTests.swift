@@ -30,7 +30,7 @@ import Testing
     try #require(last.count == 2 && last[0][0] == 3 && last[1] == .normalClosure)
     let status = try JSONValue(parsing: last[0].dropFirst(1))
     #expect(status["details"]?["causes"] == [["reason": "ExitCode", "message": "3"]])
-    // The client hangs up first.
+    // The client closes the connection first.
     #expect(driver.drainCommands() == [.disconnect] && driver.closeReason == nil)
     driver.sendMessage("", as: .close)
     #expect(driver.drainMessages().isEmpty && driver.closeReason == .clientDisconnected)

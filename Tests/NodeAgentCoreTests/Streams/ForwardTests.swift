@@ -5,7 +5,7 @@ import Testing
 @testable import NodeAgentCore
 
 @Suite struct `A forwarded port` {
-  /// It has one connection, with the error stream 1 and the data stream 3.
+  /// A session with one connection, with the error stream 1 and the data stream 3.
   private let driver: SessionDriver
 
   init() throws {

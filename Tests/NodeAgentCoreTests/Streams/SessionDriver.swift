@@ -3,7 +3,7 @@ import HTTP
 
 @testable import NodeAgentCore
 
-/// Plays the client and the shell of one session, and gathers what each of them is told.
+/// Acts as the client and the I/O layer of one session, and collects what each of them receives.
 final class SessionDriver {
   private(set) var session: StreamSession
   private(set) var closeReason: StreamSession.CloseReason?
@@ -40,7 +40,7 @@ final class SessionDriver {
     }
   }
 
-  /// Sends a WebSocket message under a mask of zeros.
+  /// Sends a WebSocket message with a zero mask.
   func sendMessage(_ payload: Bytes, as kind: WebSocketMessage.Kind = .binary) {
     var head = WebSocketMessage(kind, payload).encoded.array.dropLast(payload.count)
     head[1] |= 0x80
@@ -92,6 +92,6 @@ extension SPDYFrame {
 }
 
 extension Bytes {
-  /// The payload of a WebSocket's last frame where all went well: status 1000.
+  /// The payload of a WebSocket close frame for a normal closure: status 1000.
   static let normalClosure = Bytes([3, 0xE8])
 }

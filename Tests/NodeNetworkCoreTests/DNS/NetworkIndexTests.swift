@@ -73,7 +73,7 @@ import Testing
     for parent in ["0.244.10", "244.10"] {
       #expect(answer(parent)?.code == .noError && answer(parent)?.records == [])
     }
-    // These are somebody else's, wholly or in part.
+    // These names belong to other zones, completely or in part.
     for foreign in ["10", "245.10", "x.244.10"] { #expect(answer(foreign) == nil) }
   }
 

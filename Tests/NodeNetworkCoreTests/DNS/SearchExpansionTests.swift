@@ -9,7 +9,8 @@ import Testing
     "br.svc.cluster.local", "svc.cluster.local", "cluster.local", "lan", "own",
   ]
 
-  /// Searches as resolv.conf(5) says. Returns the owner of the address, and the questions' number.
+  /// Searches as specified in resolv.conf(5). Returns the owner name of the address, and the number
+  /// of queries.
   func search(
     _ text: String, at server: ServerUnderTest, likeMusl: Bool,
     in upstreamRecords: [DomainName: Answer]

@@ -18,7 +18,7 @@ func absent(_ code: ResponseCode, seconds: UInt32 = 60, minimum: UInt32 = 60) ->
   return Answer(code, authorities: [ResourceRecord(.root, ttlSeconds: seconds, soa)])
 }
 
-/// A name server with the Service `br/web`, a clock, and the effects that nobody has taken yet.
+/// A DNS server with the Service `br/web` and a simulated clock, which collects its effects.
 final class ServerUnderTest {
   var core: NameServer
   var now = Instant(nanoseconds: 0)
@@ -43,7 +43,7 @@ final class ServerUnderTest {
     handle(.received(DNSMessage(id: id, flags: [], question: question).encoded(), from: client))
   }
 
-  /// Sends a question, and lets `upstream` answer all that is forwarded; nil is silence.
+  /// Sends a query, and lets `upstream` answer the forwarded ones. Nil means no response.
   func query(
     _ text: String, _ type: RecordType = .a, upstream: (UpstreamAttempt) -> Answer? = { _ in nil }
   ) -> Answer? {

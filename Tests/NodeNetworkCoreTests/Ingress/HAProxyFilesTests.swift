@@ -6,7 +6,7 @@ import Objects
 import Testing
 
 @Suite struct `The files of haproxy` {
-  /// Returns the texts that a node writes for a stored record, by the names of their files.
+  /// Returns the files that a node writes for a stored record, by file name.
   private func files(host: String = "a.test", path: String = "/", service: String = "web")
     -> [String: String]
   {

@@ -87,7 +87,7 @@ import Testing
     #expect(step(batch(terminating: ["fd00::1"], at: 2)).endpoints == ["fd00::1"])
   }
 
-  /// Stores a new version of a record, and returns whether haproxy was given it at once.
+  /// Stores a new version of a record, and returns whether haproxy received it immediately.
   private mutating func change(_ name: String, at revision: Int64) -> Bool {
     let record = IngressRecord(
       createRevision: revision, routes: [IngressRoute(host: "", .rest, to: web)])

@@ -5,15 +5,15 @@ import Testing
 
 @testable import NodeNetworkCore
 
-/// Nodes on one link with one address, and the reconciler that settles its record.
+/// A model of nodes on one link with one address, and of the reconciler that updates its record.
 private struct Segment {
   let address = IPAddress(.v4, bits: 0xC000_0207)
   let names: [String]
   var record: BalancerRecord
   var elections: [String: AnnouncerElection] = [:]
-  /// These nodes' frames are lost, in both directions.
+  /// The nodes whose frames are dropped, in both directions.
   var partitioned: Set<String> = []
-  /// These nodes do not reach the store, and so their reports and records stay as they are.
+  /// The nodes that cannot reach the store, so that their reports and records do not change.
   var withoutStore: Set<String> = []
   var reports: [String: BalancerReport] = [:]
   var hasReconciler = true

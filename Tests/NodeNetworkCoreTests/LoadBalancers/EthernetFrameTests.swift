@@ -3,7 +3,8 @@ import Testing
 
 @testable import NodeNetworkCore
 
-/// Tests/EndToEnd/network/cluster/test_balancers.py lets Linux ask, and judge the answers.
+/// Tests/EndToEnd/network/cluster/test_balancers.py checks the responses against real Linux
+/// requests.
 @Suite struct `Frames of load balancers` {
   private let macAddress: [UInt8] = [2, 0, 0, 0, 0, 1]
   private let addresses = ["192.0.2.7", "2001:db8::7"].compactMap { IPAddress($0) }
@@ -34,7 +35,7 @@ import Testing
         EthernetFrame(kind: .ipv6, destination: macAddress, source: macAddress, payload: packet))?
         .address
     }
-    // The type is one less, and a reserved byte makes up for it in the sum.
+    // Decrement the type, and compensate for it in the checksum with a reserved byte.
     (packet[40], packet[46]) = (135, 1)
     #expect(requestedAddress(packet) == addresses[1])
     for offset in 4..<packet.count {

@@ -2,7 +2,8 @@ import Base
 import Netlink
 import Testing
 
-/// An nftables table as a value. It refuses what the kernel refuses, and runs packets through.
+/// A model of an nftables table. It rejects the changes that the kernel rejects, and evaluates
+/// packets.
 struct ModelKernel {
   private(set) var sets: [String: Set<NFTElement>] = [:]
   private var chains: [String: [NFTRule]] = [:]
@@ -43,7 +44,7 @@ struct ModelKernel {
     }
   }
 
-  /// Tells whether a chain accepts the packet. Returns nil if it leaves that to its caller.
+  /// Returns whether a chain accepts the packet, or nil if it returns to the calling chain.
   func run(_ packet: Packet, through chain: String) -> Bool? {
     for rule in chains[chain] ?? [] where rule.dropLast().allSatisfy({ matches($0, packet) }) {
       switch rule.last {

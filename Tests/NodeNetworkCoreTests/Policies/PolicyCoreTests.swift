@@ -10,7 +10,7 @@ import Testing
   private let addresses = ["10.0.0.1", "fd00::1"].compactMap { IPAddress($0) }
   private let denyAll = KeyValue(key: "/network/policy/policies/x/p", value: #"{"spec":{}}"#)
 
-  /// Returns the orders and the admissions, in words.
+  /// Returns the kernel commands and the admissions as strings.
   private mutating func step(_ events: PolicyCore.Event..., after seconds: Int = 0) -> [String] {
     now = now + .seconds(seconds)
     var effects: [PolicyCore.Effect] = []

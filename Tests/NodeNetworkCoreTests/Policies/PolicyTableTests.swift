@@ -59,7 +59,7 @@ import Testing
   }
 }
 
-/// Random changes of policies, namespaces and pods. The pods of even numbers run on this node.
+/// Random changes to policies, namespaces and pods. Even-numbered pods run on this node.
 private struct PolicyScenario {
   private(set) var table: PolicyTable
   private(set) var kernel = ModelKernel()
@@ -98,7 +98,8 @@ private struct PolicyScenario {
     kernel.commit(table.takeChanges())
   }
 
-  /// Compares the kernel with the judge at one end of a connection, and returns the verdict.
+  /// Compares the kernel with the policy evaluator at one end of a connection, and returns the
+  /// result.
   mutating func tryConnection() -> Bool {
     let (client, server) = (random.below(Self.count), random.below(Self.count))
     let (direction, family) = (pick(NetworkPolicy.Direction.allCases), table.family)

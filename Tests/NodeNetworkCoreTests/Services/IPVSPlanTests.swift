@@ -18,7 +18,8 @@ import Testing
     IPEndpoint(IPAddress(.v4, bits: UInt128(bits)), port: 80)
   }
 
-  /// Refuses what the kernel refuses, and also a command that changes nothing.
+  /// A model of IPVS. It rejects the commands that the kernel rejects, and also those that change
+  /// nothing.
   private struct Kernel {
     var services: [IPVSService] = []
     var destinations: IPVSPlan.Destinations = [:]
@@ -50,7 +51,7 @@ import Testing
       }
     }
 
-    /// Returns the former weight.
+    /// Returns the previous weight.
     @discardableResult
     mutating func replace(_ pod: IPEndpoint, of key: IPVSService.Key, weight: UInt32?) -> UInt32? {
       let old = destinations[key]?.first { $0.endpoint == pod }

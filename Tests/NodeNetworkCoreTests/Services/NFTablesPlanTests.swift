@@ -3,9 +3,9 @@ import Netlink
 import NodeNetworkCore
 import Testing
 
-/// `Tests/EndToEnd/network/ruleset.py` holds the rules themselves against `nft` and the kernel.
+/// `Tests/EndToEnd/network/ruleset.py` tests the rules themselves with `nft` and the kernel.
 @Suite struct `The plan for nftables` {
-  /// A table that objects to a change where the kernel would.
+  /// A model of a table that rejects the changes that the kernel rejects.
   private struct Table: Equatable {
     var sets: [String: [NFTTuple: NFTTuple]] = [:]
     var chains: [String: [NFTRule]] = [:]
@@ -48,7 +48,7 @@ import Testing
     return Frontend(IPEndpoint(address, port: 80), IPProtocol.allCases[number % 3])
   }
 
-  /// Two backends in a row share their address.
+  /// Returns a backend. Each pair of consecutive backends shares an address.
   private func backend(_ number: Int) -> IPEndpoint {
     IPEndpoint(
       IPAddress(.v4, bits: 0x0AF4_0002 + UInt128(number / 2)), port: UInt16(80 + number % 2))

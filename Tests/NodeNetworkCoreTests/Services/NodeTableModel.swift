@@ -3,8 +3,8 @@ import NetworkModel
 import NodeNetworkCore
 import Objects
 
-/// Draws records, and computes the table of node n1 from all of them in the plainest way. Names,
-/// addresses and ports are few, so that Services often contest a frontend.
+/// Generates random records, and computes the table of node n1 from all of them in the simplest
+/// way. There are few names, addresses and ports, so that Services often conflict on a frontend.
 struct NodeTableModel {
   static let network = NodeNetwork(
     nodeAddress: hosts[0], clusterRange: IPRange(pods[0], prefixLength: 16),
@@ -86,7 +86,7 @@ struct NodeTableModel {
     return choices.first { !$0.isEmpty }?.sorted() ?? []
   }
 
-  // MARK: - Drawing
+  // MARK: - Random generation
 
   mutating func randomHostAddresses() -> Set<IPAddress> {
     hostAddresses = Set(subset(of: Self.hosts))

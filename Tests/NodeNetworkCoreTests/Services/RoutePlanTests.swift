@@ -10,7 +10,7 @@ import Testing
     serviceRange: IPRange(IPAddress(.v4, bits: 0x0A60_0000), prefixLength: 16))
   private let pair = ["n1": "192.0.2.1 10.244.0.0/24", "n2": "192.0.2.2 10.244.2.0/24"]
 
-  /// Each node is given by its address and its range.
+  /// Each node is given as its address and its pod range.
   private func plan(
     _ nodes: [String: String], after first: RoutePlan? = nil, tunnel: UInt32? = nil
   ) -> RoutePlan {

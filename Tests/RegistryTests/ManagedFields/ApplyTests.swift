@@ -6,10 +6,10 @@ import Testing
 @testable import ReconcilerKit
 @testable import Schemas
 
-/// A literal as text: `JSONValue("...")` would be a string.
+/// Parses JSON text. With a literal argument, `JSONValue("...")` would create a JSON string.
 private func parsed(_ text: String) throws -> JSONValue { try JSONValue(text) }
 
-/// One object that several writers apply and update, by the registry.
+/// An object that several field managers apply and update through the registry.
 struct AppliedObject {
   var history = ClusterHistory()
   let kind: Kind
@@ -71,7 +71,7 @@ struct AppliedObject {
   var json: JSONValue { .object(stored?.json ?? JSONObject()) }
   var entries: [JSONValue] { json["metadata"]?["managedFields"]?.array ?? [] }
 
-  /// The fields of a manager, as text; nil where it has none.
+  /// Returns the fields that a manager owns as JSON text, or nil if it owns none.
   func fields(of name: String, subresource: String? = nil) -> String? {
     let entry = entries.first {
       $0["manager"]?.string == name && $0["subresource"]?.string == subresource
@@ -118,8 +118,8 @@ struct AppliedObject {
     #expect(object.fields(of: "applier") == #"{"f:data":{"f:b":{}}}"#)
   }
 
-  /// As kubectl's client-side apply: a selector for a label without a value is no selector for
-  /// none.
+  /// As in kubectl's client-side apply: a selector for a label with an empty value differs from an
+  /// empty selector.
   @Test func `a null in a map is the zero of its type`() throws {
     var object = AppliedObject(.configMap)
     for _ in 0..<2 {
@@ -213,7 +213,7 @@ struct AppliedObject {
         {"f:containers":{"k:{\\"name\\":\\"c\\"}":{".":{},"f:image":{},"f:name":{},"f:ports":\
         {"k:{\\"containerPort\\":80,\\"protocol\\":\\"TCP\\"}":{".":{},"f:containerPort":{}}}}}}}}}
         """)
-    // The port got its default meanwhile, and is still the one that was applied.
+    // The port has been defaulted since, but is still the same list element.
     try object.apply(try Self.deployment(replicas: nil, image: "j"))
     let container = object.json["spec"]?["template"]?["spec"]?["containers"]?[0]
     #expect(container?["ports"]?.array?.count == 1)
@@ -297,7 +297,7 @@ struct AppliedObject {
     #expect(applyFailure { try object.apply(configMap(["a": "2"]), by: "another") } != nil)
     try object.apply(configMap(["a": "2"]), by: "kubectl")
     #expect(object.json["data"] == ["a": "2"])
-    // Kept up to date, so that the user may go back to client-side apply.
+    // The annotation is kept up to date, so that the user can return to client-side apply.
     #expect(
       object.json["metadata"]?["annotations"]?[
         "kubectl.kubernetes.io/last-applied-configuration"]?.string == """
@@ -386,7 +386,8 @@ struct AppliedObject {
     #expect(object.fields(of: "one") == #"{"f:data":{}}"#)
   }
 
-  // As a kube-apiserver 1.33 records `kubectl create deployment` (documented in many a bug report).
+  // Matches what kube-apiserver 1.33 records for `kubectl create deployment`, as shown in public
+  // bug reports.
   @Test func `a new deployment belongs to who made it, defaults and all`() throws {
     var object = AppliedObject(.deployment)
     try object.create(
@@ -455,7 +456,7 @@ struct AppliedObject {
     do {
       try object.update { $0.edit("metadata") { $0["managedFields"] = list } }
     } catch let error as Rejection {
-      // Only for what a decoder refuses.
+      // Only values that cannot be decoded cause an error.
       #expect(error.code == 400)
     }
     #expect(object.entries == before)
@@ -467,7 +468,7 @@ struct AppliedObject {
     try object.create(
       ["metadata": ["name": "m", "namespace": "default"], "data": ["a": "1"]],
       by: "kubectl-client-side-apply")
-    // What kubectl's migration to server-side apply writes.
+    // kubectl writes this when it migrates to server-side apply.
     try object.update(by: "kubectl") {
       $0.edit("metadata") { meta in
         var entry = meta["managedFields"]?[0]?.members ?? JSONObject()

@@ -10,7 +10,7 @@ import Testing
   }
 
   @Test func `reads what Kubernetes writes and writes it again`() throws {
-    // As kubectl shows it of a Deployment that was applied (kubernetes.io, Server-Side Apply).
+    // kubectl's output for an applied Deployment (kubernetes.io, Server-Side Apply).
     let text = """
       {"f:metadata":{"f:labels":{".":{},"f:app":{}},"f:ownerReferences":{".":{},\
       "k:{\\"uid\\":\\"a-b\\"}":{}}},"f:spec":{"f:replicas":{},"f:template":{"f:spec":\
@@ -57,7 +57,7 @@ import Testing
     #expect(try all.keeping(set(#"{"f:a":{}}"#)) == all)
   }
 
-  /// Against sets of paths, which are slow and plain.
+  /// Sets of paths serve as a simple reference implementation.
   @Test func `agrees with plain sets of paths`() {
     for seed in UInt64(1)...200 {
       var random = PRNG(seed: seed)

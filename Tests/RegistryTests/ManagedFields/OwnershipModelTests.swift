@@ -5,12 +5,12 @@ import Testing
 
 @testable import Schemas
 
-/// Appliers and updaters of a ConfigMap's entries, as Kubernetes' documentation of server-side
-/// apply describes them: who owns what, told with plain sets.
+/// A reference model of the ownership of a ConfigMap's entries, built from plain sets. It follows
+/// Kubernetes' documentation of server-side apply.
 private struct OwnershipModel {
-  /// One entry is never contested: the map stays, and the account is never empty.
+  /// No other manager changes this entry, so the map and `managedFields` are never empty.
   var values = ["z": "1"]
-  /// Keys by manager; updaters have a name of their own.
+  /// The owned keys, by manager. Updaters and appliers have different names.
   var owned: [String: Set<String>] = ["base": ["z"]]
 
   mutating func update(by name: String, _ key: String, _ value: String?) {
@@ -20,7 +20,8 @@ private struct OwnershipModel {
     if value != nil { owned[name, default: []].insert(key) }
   }
 
-  /// Keys that others have with another value.
+  /// Applies the values and returns the conflicts: keys that other managers own with a different
+  /// value.
   mutating func apply(
     by name: String, _ desired: [String: String], force: Bool
   ) -> Set<String> {
@@ -74,7 +75,7 @@ private struct OwnershipModel {
     }
   }
 
-  /// The keys of the conflicts.
+  /// Applies the values and returns the conflicting keys.
   private func applyValues(
     _ object: inout AppliedObject, _ desired: [String: String], _ name: String, _ force: Bool
   ) throws -> Set<String> {

@@ -36,7 +36,7 @@ func yaml(_ text: String) throws -> JSONObject {
     #expect(schema.defaulted(try schema.pruned(object).object) == object)
   }
 
-  /// Gateway API's addresses are written so, and kube-apiserver 1.33 names the format.
+  /// The Gateway API defines its addresses this way, and kube-apiserver 1.33 names the format.
   @Test func `tells what is wrong in the branch that the value comes nearest to`() throws {
     let schema = try schema(
       """
@@ -48,7 +48,7 @@ func yaml(_ text: String) throws -> JSONObject {
     #expect(errors.last?.contains("must be of type ipv4") == true, "\(errors)")
   }
 
-  // The notes of section 3 of Fixtures/registry/extensions.md tell of these cases.
+  // These cases are described in section 3 of Fixtures/registry/extensions.md.
   @Test func `lets an update keep a wrong value, by key in maps and map lists`() throws {
     let schema = try schema(
       """

@@ -1,14 +1,15 @@
 import Base
 import Linux
 
-/// Authorities and certificates that openssl makes, so that our own X.509 code proves nothing here.
+/// CAs and certificates that openssl generates, so that the tests do not depend on Keelson's own
+/// X.509 code.
 final class Certificates: Sendable {
   enum Authority: String, Sendable { case client, peer }
 
   private let directory: ScratchDirectory
 
-  /// Makes one authority per port, server certificates for the members n1, n2 and n3 under the
-  /// names `member-n1` and `peer-n1`, and client certificates: `users` are CN and O.
+  /// Creates one CA for each port, server certificates for the members n1, n2 and n3 under the
+  /// names `member-n1` and `peer-n1`, and client certificates. `users` are CN and O.
   init(users: [(name: String, organization: String)] = [("root", "root")]) async throws {
     directory = try ScratchDirectory()
     for authority in [Authority.client, .peer] {

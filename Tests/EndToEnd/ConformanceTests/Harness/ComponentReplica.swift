@@ -2,7 +2,7 @@ import Base
 import JSON
 import Linux
 
-/// One copy of `keelson controller-manager` or `keelson scheduler`, as a process of its own.
+/// One replica of `keelson controller-manager` or `keelson scheduler`, running as its own process.
 final class ComponentReplica: Sendable {
   let running: RunningProgram
   private let port: String
@@ -12,7 +12,7 @@ final class ComponentReplica: Sendable {
     self.port = port
   }
 
-  /// Starts a copy and waits until it has said where its metrics are.
+  /// Starts a replica, and waits until it has logged its metrics address.
   static func start(
     _ arguments: [String], on cluster: StoreCluster, in directory: ScratchDirectory,
     named name: String
@@ -40,7 +40,7 @@ final class ComponentReplica: Sendable {
     ])
   }
 
-  /// A figure of the metrics page; 0 where it is not there.
+  /// Returns the value of a metric, or 0 if it is absent.
   func metric(_ name: String) async throws -> Double {
     let body = try await get("/metrics").output
     let line = body.split(separator: "\n").first { $0.hasPrefix(name + " ") }
@@ -56,7 +56,7 @@ final class ComponentReplica: Sendable {
   }
 }
 
-/// Objects of the store that tests write and count with etcdctl.
+/// Writes and counts store objects with etcdctl.
 struct StoreObjects: Sendable {
   let etcdctl: Program
 
@@ -76,7 +76,7 @@ struct StoreObjects: Sendable {
       """)
   }
 
-  /// A ReplicaSet as the registry would have written it, with so many bytes of annotation.
+  /// Writes a ReplicaSet as the registry would, with an annotation of `padding` bytes.
   func putReplicaSet(_ name: String, replicas: Int, padding: Int = 0) async throws {
     let labels = "{\"set\":\"\(name)\"}"
     try await put(
@@ -91,7 +91,7 @@ struct StoreObjects: Sendable {
       """)
   }
 
-  /// The pods that were ever made and still are: name and creation revision, by ReplicaSet.
+  /// Returns the number of existing pods, by ReplicaSet.
   func pods() async throws -> [String: Int] {
     let outcome = try await etcdctl.run([
       "get", "/registry/pods/default/", "--prefix", "--keys-only",
@@ -118,7 +118,7 @@ struct StoreObjects: Sendable {
 }
 
 extension RunningProgram {
-  /// What it wrote on standard error.
+  /// The program's standard error output.
   fileprivate var log: String {
     do { return try errors() } catch { return "no log: \(error)" }
   }

@@ -2,7 +2,7 @@ import Base
 import Linux
 import Synchronization
 
-/// A program that a test needs is not installed: the test fails and says how to get it.
+/// A program that a test needs is not installed. The test fails with installation instructions.
 struct MissingProgram: Error, CustomStringConvertible {
   let name: String
   /// The command that provides it.
@@ -11,7 +11,7 @@ struct MissingProgram: Error, CustomStringConvertible {
   var description: String { "\(name) is not installed: \(fix)" }
 }
 
-/// A condition did not come true in its time.
+/// A condition was not met before its timeout.
 struct ConditionTimeout: Error, CustomStringConvertible {
   let what: String
   let seconds: Double
@@ -20,7 +20,7 @@ struct ConditionTimeout: Error, CustomStringConvertible {
   var description: String { "not within \(seconds) s: \(what)\n\(detail)" }
 }
 
-/// A program to run: its file and what every call of it starts and ends with.
+/// A program to run: its path, and the arguments that precede and follow those of every call.
 struct Program: Sendable {
   let path: String
   var leading: [String] = []
@@ -52,14 +52,14 @@ struct Program: Sendable {
     return .success(Program(path: file))
   }
 
-  /// The same program, each call of which starts with these arguments.
+  /// Returns the same program with additional leading arguments.
   func with(_ arguments: [String], environment: [String] = []) -> Program {
     Program(
       path: path, leading: leading + arguments, trailing: trailing,
       environment: self.environment + environment)
   }
 
-  /// Starts it, its output going to files in `directory`.
+  /// Starts the program, with its output redirected to files in `directory`.
   func start(
     _ arguments: [String], in directory: ScratchDirectory, input: String = "",
     named name: String? = nil
@@ -71,8 +71,7 @@ struct Program: Sendable {
     let output = try Files.open(paths[1], [.write, .create, .append], mode: 0o600)
     let errors = try Files.open(paths[2], [.write, .create, .append], mode: 0o600)
     var specification = ProcessSpecification(path, leading + arguments + trailing)
-    // What this run of the tests was told is not meant for the programs, which read such variables
-    // as flags.
+    // The test run's own variables must not reach the programs, which read such variables as flags.
     let own = Set(environment.map { $0.prefix { $0 != "=" } })
     let inherited = Machine.environment.filter { line in
       !line.hasPrefix("KEELSON_") && !own.contains(line.prefix { $0 != "=" })
@@ -84,7 +83,7 @@ struct Program: Sendable {
     return RunningProgram(process: process, outputPath: paths[1], errorPath: paths[2])
   }
 
-  /// Runs it to its end.
+  /// Runs the program to completion.
   func run(
     _ arguments: [String], input: String = "", within limit: Duration = .seconds(30)
   ) async throws -> ProgramResult {
@@ -98,9 +97,9 @@ struct Program: Sendable {
   private static let runs = Atomic<Int>(0)
 }
 
-/// What a program that ended has said.
+/// The exit status and the output of a program.
 struct ProgramResult: Equatable, Sendable, CustomStringConvertible {
-  /// The exit code, or 128 and the signal.
+  /// The exit code, or 128 plus the signal number.
   let status: Int32
   let output: String
   let errors: String
@@ -108,7 +107,7 @@ struct ProgramResult: Equatable, Sendable, CustomStringConvertible {
   var description: String { "status \(status)\nout: \(output)\nerr: \(errors)" }
 }
 
-/// A program while it runs.
+/// A running program.
 final class RunningProgram: Sendable {
   let process: Process
   let outputPath: String
@@ -124,7 +123,7 @@ final class RunningProgram: Sendable {
   func output() throws -> String { try Files.read(outputPath).text }
   func errors() throws -> String { try Files.read(errorPath).text }
 
-  /// How it ended; nil while it runs.
+  /// Returns the exit status, or nil while the program is running.
   func poll() throws -> ProcessExit? {
     try exitStatus.withLock { known in
       if known == nil { known = try process.poll() }
@@ -137,7 +136,7 @@ final class RunningProgram: Sendable {
     try process.signal(signal)
   }
 
-  /// Waits for its end; kills it when that is overdue.
+  /// Waits for the program to exit, and kills it after the timeout.
   func waitForExit(within limit: Duration) async throws -> ProcessExit {
     do {
       return try await eventually("\(outputPath) ends", within: limit) { try self.poll() }
@@ -147,14 +146,14 @@ final class RunningProgram: Sendable {
     }
   }
 
-  /// Kills it, whatever it started, and reaps it.
+  /// Kills the program and its process group, and reaps it.
   func kill() async throws {
     if try poll() == nil { try Process.signalGroup(process.pid, .kill) }
     _ = try await waitForExit(within: .seconds(10))
   }
 }
 
-/// Waits until `condition` gives a value; tests wait on conditions, never for a time.
+/// Waits until `condition` returns a value. Tests wait for conditions, never for a fixed time.
 @discardableResult
 func eventually<Value>(
   _ what: String, within limit: Duration = .seconds(10),
@@ -174,7 +173,7 @@ func eventually<Value>(
   }
 }
 
-/// A folder of its own for one test, removed with it.
+/// A temporary directory for one test, which is removed when this object is released.
 final class ScratchDirectory: Sendable {
   let path: String
 
@@ -186,7 +185,7 @@ final class ScratchDirectory: Sendable {
 
   deinit {
     do { try Files.removeTree(path) } catch {
-      // A program that still writes into it: the next boot clears temporary files.
+      // A program is still writing to it. The next boot clears temporary files.
     }
   }
 
@@ -197,8 +196,8 @@ final class ScratchDirectory: Sendable {
   }
 }
 
-/// TCP ports of the loopback that were free a moment ago, below the range from which the kernel
-/// takes the ports of outgoing connections: those could be taken while a member is restarted.
+/// Returns loopback TCP ports that were just free. They are below the kernel's ephemeral port
+/// range, whose ports could be taken while a member restarts.
 func freePorts(_ count: Int) throws -> [UInt16] {
   var sockets: [ListeningSocket] = []
   while sockets.count < count {
@@ -211,7 +210,7 @@ func freePorts(_ count: Int) throws -> [UInt16] {
   return sockets.map(\.port)
 }
 
-/// Holds a port.
+/// Reserves a port by listening on it.
 final class ListeningSocket {
   let port: UInt16
   private let socket: Socket

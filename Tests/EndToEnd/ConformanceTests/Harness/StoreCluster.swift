@@ -1,9 +1,9 @@
 import Base
 import Linux
 
-/// Members of one cluster on the loopback, each a process with a data directory of its own.
+/// A store cluster on the loopback interface. Each member is a process with its own data directory.
 actor StoreCluster {
-  /// What serves: the program under test, or etcd itself for expected answers.
+  /// The server implementation: the program under test, or etcd for the expected responses.
   enum Server: Sendable { case keelson, etcd }
 
   struct Member: Sendable {
@@ -20,8 +20,8 @@ actor StoreCluster {
   private let extraFlags: [String]
   private var running: [Int: RunningProgram] = [:]
 
-  /// Chooses folders, and ports where none are given; nothing runs yet. Member ids follow from
-  /// the ports: two clusters that serve one after the other on the same ports have the same.
+  /// Chooses directories, and ports if none are given, without starting anything. Member IDs are
+  /// derived from the ports, so two clusters that run in turn on the same ports have the same IDs.
   init(
     members count: Int, server: Server = .keelson, certificates: Certificates? = nil,
     ports chosen: [UInt16]? = nil, flags: [String] = []
@@ -41,7 +41,7 @@ actor StoreCluster {
     self.members = members
   }
 
-  /// Runs `body` with a cluster that serves, and ends its processes whatever happens.
+  /// Runs `body` with a running cluster, and always stops its processes afterwards.
   static func serving<Result: Sendable>(
     _ count: Int, server: Server = .keelson, certificates: Certificates? = nil,
     ports: [UInt16]? = nil, flags: [String] = [], _ body: (StoreCluster) async throws -> Result
@@ -70,7 +70,7 @@ actor StoreCluster {
     members.indices.map(clientURL).joined(separator: ",")
   }
 
-  /// etcdctl, aimed at all members or one, with the client certificate of `user`.
+  /// Returns etcdctl, configured for all members or one, with the client certificate of `user`.
   nonisolated func etcdctl(_ index: Int? = nil, as user: String = "root") throws -> Program {
     var flags = ["--endpoints", index.map(clientURL) ?? endpoints]
     if let certificates {
@@ -80,7 +80,8 @@ actor StoreCluster {
     return try Program.etcdctl.get().with(flags, environment: ["ETCDCTL_API=3"])
   }
 
-  /// Our own client verbs, aimed at all members, with the client certificate of `user`.
+  /// Returns Keelson's own store client, configured for all members, with the client certificate of
+  /// `user`.
   nonisolated func keelson(as user: String = "root") throws -> Program {
     var flags = ["--endpoints", endpoints]
     if let certificates {
@@ -119,7 +120,7 @@ actor StoreCluster {
     }
   }
 
-  /// Waits until the member answers a linearizable read.
+  /// Waits until the member serves a linearizable read.
   func awaitHealth(of index: Int, within limit: Duration = .seconds(15)) async throws {
     let etcdctl = try etcdctl(index).with(["--command-timeout", "2s", "--dial-timeout", "1s"])
     try await eventually(
@@ -139,12 +140,12 @@ actor StoreCluster {
     try running[index]?.signal(signal)
   }
 
-  /// Ends a member without warning.
+  /// Kills a member with SIGKILL.
   func kill(_ index: Int) async throws {
     try await running.removeValue(forKey: index)?.kill()
   }
 
-  /// Waits for a member's own end.
+  /// Waits for a member to exit by itself.
   func awaitExit(of index: Int, within limit: Duration = .seconds(10)) async throws -> ProcessExit {
     guard let program = running[index] else { preconditionFailure("the member does not run") }
     let exit = try await program.waitForExit(within: limit)
@@ -155,12 +156,12 @@ actor StoreCluster {
   func stop() async {
     for index in running.keys.sorted() {
       do { try await kill(index) } catch {
-        // Its process is gone or cannot be ended; the next test has ports of its own.
+        // The process has already exited or cannot be killed. The next test uses different ports.
       }
     }
   }
 
-  /// The end of what a member wrote on standard error.
+  /// Returns the end of a member's standard error output.
   func log(of index: Int) -> String {
     do {
       let path = "\(directory.path)/\(members[index].name).err"
@@ -170,7 +171,7 @@ actor StoreCluster {
     }
   }
 
-  /// Index of the member that leads, as the members themselves report it.
+  /// Returns the index of the leader, as the members report it.
   func leader(within limit: Duration = .seconds(10)) async throws -> Int {
     try await eventually("a leader is known", within: limit) {
       for index in self.running.keys.sorted() {

@@ -14,7 +14,7 @@ struct Step: Sendable, CustomStringConvertible {
   var description: String { arguments.joined(separator: " ") }
 }
 
-/// What etcdctl said to each step, without what differs from run to run.
+/// The output of etcdctl for each step, without the parts that differ between runs.
 struct Transcript: Sendable {
   private(set) var outputs: [(step: Step, answer: String)] = []
   private var lease = "none"
@@ -27,7 +27,7 @@ struct Transcript: Sendable {
         lease = String(id.1)
       }
       var transcript = "status \(outcome.status)\n" + normalized(outcome.output)
-      // Before it, etcdctl logs how often it tried.
+      // etcdctl logs its retries before the error.
       for line in outcome.errors.split(separator: "\n") where line.hasPrefix("Error:") {
         transcript += normalized(String(line)) + "\n"
       }
@@ -43,12 +43,12 @@ struct Transcript: Sendable {
     }
     text.replace(/"raft_term":[0-9]+/, with: "\"raft_term\":T")
     text.replace(/"RaftTerm" : [0-9]+/, with: "\"RaftTerm\" : T")
-    // Whichever member was asked.
+    // Any member may have served the request.
     text.replace(/"member_id":[0-9]+/, with: "\"member_id\":M")
     text.replace(/"MemberID" : [0-9]+/, with: "\"MemberID\" : M")
     text.replace(/took = [0-9.a-zµ]+/, with: "took = D")
     text.replace(/remaining\([0-9]+s\)/, with: "remaining(R)")
-    // etcd walks a map here.
+    // etcd iterates over a map here, so the order is random.
     text.replace(/attached keys\(\[([^\]]*)\]\)/) { match in
       let keys = match.1.split(separator: " ").sorted().joined(separator: " ")
       return "attached keys([\(keys)])"

@@ -2,7 +2,7 @@ import Base
 import Linux
 import Synchronization
 
-/// Puts keys one after the other from several etcdctl loops, and remembers which were acknowledged.
+/// Puts keys sequentially from several etcdctl loops, and records which were acknowledged.
 final class Writers: Sendable {
   private struct State: Sendable {
     var acknowledged: [(key: String, at: ContinuousClock.Instant)] = []
@@ -13,12 +13,12 @@ final class Writers: Sendable {
   private let state = Mutex(State())
   private let etcdctl: Program
 
-  /// Each put gives up after a second: after a failure other members take the next one.
+  /// Each put times out after a second, so that after a failure other members serve the next one.
   init(_ etcdctl: Program) {
     self.etcdctl = etcdctl.with(["--command-timeout", "1s", "--dial-timeout", "1s"])
   }
 
-  /// Writes until `body` returns; gives what it returns. One such call after the other.
+  /// Writes until `body` returns, and returns its result. Calls must not overlap.
   func during<Result: Sendable>(_ body: @Sendable () async throws -> Result) async throws -> Result
   {
     state.withLock { $0.isDone = false }
@@ -59,7 +59,7 @@ final class Writers: Sendable {
     state.withLock { $0.acknowledged.first { $0.at > instant }?.at }
   }
 
-  /// Keys that were acknowledged and that this program does not find.
+  /// Returns the acknowledged keys that `etcdctl` does not find.
   func lostKeys(to etcdctl: Program) async throws -> [String] {
     let found = try await etcdctl.run(
       ["get", "written/", "--prefix", "--keys-only", "--consistency", "s"])

@@ -3,7 +3,8 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// `keelson up --merge-kubeconfig`: the user's own file, written and read by stock kubectl.
+  /// `keelson up --merge-kubeconfig`, with a user's kubeconfig that upstream kubectl writes and
+  /// reads.
   @Suite struct `A user's kubeconfig` {
     @Test(.timeLimit(.minutes(5))) func `takes the cluster in and keeps what it has`() async throws
     {
@@ -40,7 +41,7 @@ extension Conformance {
         #expect(
           try await runKubectl("config", "view", "--minify", "-o", "jsonpath={..namespace}")
             == "shop")
-        // Once more changes nothing.
+        // Merging again changes nothing.
         let before = try Files.read(file)
         try await cluster.expectSuccess(up)
         #expect(try Files.read(file) == before)
@@ -49,7 +50,7 @@ extension Conformance {
         } _: { second in
           try await second.expectSuccess(up)
           #expect(try await runKubectl("config", "current-context") == "keelson2\n")
-          // This would fail if both contexts led to one cluster.
+          // This would fail if both contexts pointed to the same cluster.
           for context in ["keelson", "keelson2"] {
             _ = try await runKubectl("--context", context, "create", "namespace", "once")
           }

@@ -1,20 +1,20 @@
 import Foundation
 
-/// What somebody types at a shell and what must come back, read from `Fixtures/kubectl/*.txt`.
+/// A script of shell commands and their expected output, read from `Fixtures/kubectl/*.txt`.
 ///
-///     # a remark
+///     # a comment
 ///     $ kubectl get deploy web -o name       run once
-///     $$ kubectl get deploy web              repeated until it comes out so, at most 30 s
+///     $$ kubectl get deploy web              retried until the output matches, at most 30 s
 ///     < a line of standard input
-///     deployment.apps/web                    a line that must be there, word for word
-///     ~ ^web +2/2                            a line that must match
+///     deployment.apps/web                    a line that must match exactly
+///     ~ ^web +2/2                            a line that must match the pattern
 ///     ...                                    any lines, or none
-///     ! error: ...   !~ ...   !...           the same of standard error; none named: not looked at
-///     = 1                                    the exit code; 0 where none is named
-///     {1.36+} {-1.30} {1.31-1.35}            before any of these: with these versions only
+///     ! error: ...   !~ ...   !...           the same for standard error; ignored if absent
+///     = 1                                    the exit code; 0 by default
+///     {1.36+} {-1.30} {1.31-1.35}            a prefix that limits any line to these versions
 ///
-/// `$NS` is the version's own namespace, `$NODE` a node that only it cordons. A line with a
-/// backslash at its end goes on in the next one. `await PATTERN FILE` waits for a line of a file.
+/// `$NS` is the version's own namespace, and `$NODE` is a node that only that version cordons. A
+/// trailing backslash continues a line. `await PATTERN FILE` waits for a matching line in a file.
 struct KubectlScript: Sendable {
   struct Step: Sendable {
     let line: Int
@@ -65,7 +65,7 @@ struct KubectlScript: Sendable {
     lines = joined.filter { !$0.1.isEmpty && !$0.1.hasPrefix("#") }
   }
 
-  /// The steps for one version, `$NS` and `$NODE` replaced.
+  /// Returns the steps for one version, with `$NS` and `$NODE` replaced.
   func steps(
     for version: KubectlVersion, namespace: String, node: String
   ) throws -> [Step] {
@@ -113,7 +113,7 @@ struct KubectlScript: Sendable {
     }
   }
 
-  /// `{1.36+} rest`, `{-1.30} rest`, `{1.31-1.35} rest`
+  /// Splits a version prefix from a line: `{1.36+} rest`, `{-1.30} rest` or `{1.31-1.35} rest`.
   private static func versions(
     _ line: String, _ number: Int
   ) throws -> (VersionRange, String) {
@@ -139,7 +139,8 @@ struct KubectlScript: Sendable {
 }
 
 extension [KubectlScript.Expectation] {
-  /// Whether the lines come out so; each expectation takes one line, `anything` takes any number.
+  /// Whether the lines match. Each expectation consumes one line, and `anything` consumes any
+  /// number.
   func match(_ lines: ArraySlice<Substring>) -> Bool {
     guard let first = first else { return lines.isEmpty }
     let rest = Array(dropFirst())

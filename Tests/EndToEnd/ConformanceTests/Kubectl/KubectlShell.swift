@@ -1,17 +1,16 @@
 import Base
 import Linux
 
-/// A shell in which `kubectl` is one version, with a kubeconfig, a cache and a namespace of its
-/// own.
+/// A shell with one kubectl version and its own kubeconfig, cache and namespace.
 struct KubectlShell: Sendable {
   let version: KubectlVersion
   let namespace: String
-  /// Only this shell cordons it.
+  /// The node that only this shell cordons.
   private let node: String
   private let bash: Program
   private let scratch: ScratchDirectory
 
-  /// `await PATTERN FILE`: until a line of a file that something else writes matches, at most 30 s.
+  /// Defines `await PATTERN FILE`, which waits up to 30 s for a matching line in a file.
   private static let functions = """
     await() {
       local tries=0
@@ -27,7 +26,7 @@ struct KubectlShell: Sendable {
     }
     """
 
-  /// `directory`: the cluster's; its kubeconfig is copied.
+  /// `directory` is the cluster directory, whose kubeconfig is copied.
   init(_ version: KubectlVersion, node: String = "n2", of directory: String) async throws {
     self.version = version
     self.node = node
@@ -56,13 +55,12 @@ struct KubectlShell: Sendable {
   }
 
   func run(_ command: String, input: String = "") async throws -> ProgramResult {
-    // Lines of their own: an `&` of the command leaves them in the foreground.
+    // Use separate lines, so that an `&` in the command does not put the setup in the background.
     let script = "cd \(scratch.path) || exit\n. ./functions\n\(command)"
     return try await bash.run([script], input: input, within: .seconds(90))
   }
 
-  /// Runs a script to its end; what did not come out as it must is returned, and the script goes
-  /// on.
+  /// Runs a whole script, continuing after failures, and returns the failures.
   func failures(of script: KubectlScript) async throws -> [String] {
     var failures: [String] = []
     for step in try script.steps(for: version, namespace: namespace, node: node) {
@@ -86,7 +84,7 @@ struct KubectlShell: Sendable {
 }
 
 extension KubectlScript.Step {
-  /// Nil where the outcome is as it must be.
+  /// Describes how the outcome differs from the expectation, or returns nil if it matches.
   func difference(from outcome: ProgramResult) -> String? {
     let matches =
       outcome.status == status && output.match(lines(outcome.output))

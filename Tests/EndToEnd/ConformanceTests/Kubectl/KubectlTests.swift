@@ -3,8 +3,9 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// Every script of `Fixtures/kubectl/` with stock kubectls of several years, against a cluster
-  /// that `keelson up` made. What is expected is kube-apiserver's and kubectl's recorded behaviour.
+  /// Runs every script in `Fixtures/kubectl/` with several upstream kubectl versions against a
+  /// `keelson up` cluster. The expectations are the recorded behaviour of kube-apiserver and
+  /// kubectl.
   @Suite struct `Stock kubectl` {
     @Test(.timeLimit(.minutes(20))) func `drives the cluster as it drives Kubernetes`()
       async throws
@@ -17,7 +18,7 @@ extension Conformance {
       #expect(!versions.isEmpty && !scripts.isEmpty && !last.isEmpty)
       try await UpCluster.with { cluster in
         try await cluster.expectSuccess(["up", "--members", "1", "--nodes", "3"])
-        // Two at a time: each waits much of its time for what it has asked for.
+        // Run two versions at a time, because each spends much of its time waiting.
         async let even = Self.failures(
           of: scripts, versions.indices.filter { $0 % 2 == 0 }.map { versions[$0] },
           node: "n2", in: cluster)
@@ -25,7 +26,8 @@ extension Conformance {
           of: scripts, versions.indices.filter { $0 % 2 == 1 }.map { versions[$0] },
           node: "n3", in: cluster)
         var failures = try await even + odd
-        // Alone: a compaction would end the lists of another version.
+        // Run these scripts alone, because their compaction would expire the lists of another
+        // version.
         failures += try await Self.failures(of: last, versions, node: "n2", in: cluster)
         for failure in failures { Issue.record(Comment(rawValue: failure)) }
       }
@@ -45,10 +47,10 @@ extension Conformance {
 }
 
 extension KubectlScript {
-  /// Whether it changes what other scripts count on.
+  /// Whether the script must run last, because it changes state that other scripts depend on.
   var isLast: Bool { name.hasPrefix("12-") }
 
-  /// In the order of their names.
+  /// Returns all scripts, sorted by name.
   static func all() throws -> [KubectlScript] {
     let directory = "\(Repository.fixtures)/kubectl"
     return try Files.list(directory).filter { $0.hasSuffix(".txt") }.sorted().map { name in

@@ -47,7 +47,8 @@ extension Conformance {
         - {name: main, image: none, command: [sh, -c], args: ['seq 1 100000']}
       """
 
-    /// A cluster with these pods, all begun, and a shell with the newest kubectl.
+    /// Runs `body` with a cluster in which these pods have started, and a shell with the newest
+    /// kubectl.
     private func withPods(_ body: (KubectlShell, UpCluster) async throws -> Void) async throws {
       try await UpCluster.with { cluster in
         try await cluster.expectSuccess(["up", "--members", "1"])
@@ -84,8 +85,8 @@ extension Conformance {
           #expect(outcome.output == output, "kubectl logs \(options): \(outcome)")
           #expect(outcome.status == 0, "kubectl logs \(options): \(outcome)")
         }
-        // Without --follow kubectl reads one container after the other, in the order of a Go map:
-        // any order is right, and each container's lines stay together.
+        // Without --follow, kubectl reads the containers one at a time in Go map order. Any order
+        // is valid, but each container's lines stay together.
         let several: [(options: String, containers: [String])] = [
           ("two --all-containers", ["one\ntwo\nthree\n", "of b\n"]),
           (
@@ -140,7 +141,7 @@ extension Conformance {
           raw.errors
             == "Error from server (BadRequest): a container name must be specified for pod two, "
             + "choose one of: [a b]\n", "\(raw)")
-        // An agent that is away: the API server says whom it could not reach.
+        // If the agent is down, the API server reports which agent it could not reach.
         let supervisor = try #require(try cluster.processesByName()["supervise"])
         try Process(pid: supervisor.pid).signal(.stop)
         let agent = try #require(try cluster.processesByName()["n1"])
@@ -161,7 +162,7 @@ extension Conformance {
         let steps = try await shell.run("kubectl -n default logs -f steps")
         #expect(
           steps.output == (1...6).map { "step \($0)\n" }.joined() && steps.status == 0, "\(steps)")
-        // Over its end and its restart, after which there is a log of before.
+        // After the container exits and restarts, a previous log exists.
         let before = "kubectl -n default logs crash --previous"
         try await eventually("the container has crashed", within: .seconds(20)) {
           try await shell.run(before).output == "begun\n" ? true : nil
