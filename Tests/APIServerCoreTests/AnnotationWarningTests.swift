@@ -6,7 +6,7 @@ import Testing
 @testable import APIServerCore
 
 @Suite struct `Warnings about annotations for rollouts` {
-  @Test func `name one that is mistyped or misplaced, and no other`() {
+  @Test func `only a mistyped or misplaced annotation gets a warning`() {
     let rows: [(kind: Kind, name: String, value: String, advice: String?)] = [
       (.deployment, "rollout-on-change", "true", nil),
       (.deployment, "rollout-on-change", "yes", #"the value must be "true" or "false""#),

@@ -6,7 +6,7 @@ import Testing
 @testable import APIServerCore
 
 /// The expected codes, reasons and messages are those of kube-apiserver 1.33.13.
-@Suite struct `Bodies` {
+@Suite struct `Decoding of request bodies` {
   private static let maps = "/api/v1/namespaces/v/configmaps"
   private static let services = "/api/v1/namespaces/v/services"
   private static let pods = "/api/v1/namespaces/v/pods"
@@ -28,13 +28,13 @@ import Testing
     nil, "application/json", "application/json; charset=utf-8", "APPLICATION/JSON",
     "application/yaml",
   ])
-  func `a body is read by its type, and as JSON where it has none`(type: String?) {
+  func `a body is decoded by its content type, and as JSON without one`(type: String?) {
     let response = post(#"{"metadata":{"name":"cf"},"data":{"a":"1"}}"#, type: type)
     #expect(response.code == 201 && response.json["data"] == ["a": "1"])
     #expect(response.json["kind"] == "ConfigMap" && response.json["apiVersion"] == "v1")
   }
 
-  @Test func `a type that nobody reads is refused`() {
+  @Test func `an unsupported content type is rejected`() {
     let response = post("a=b", type: "application/x-www-form-urlencoded")
     #expect(response.code == 415 && response.json["reason"] == "UnsupportedMediaType")
     #expect(
@@ -44,7 +44,7 @@ import Testing
         """)
   }
 
-  @Test func `a body has a bound`() {
+  @Test func `a body above the size limit is rejected`() {
     let long = String(repeating: "x", count: 3 << 20)
     let response = post(#"{"metadata":{"name":"cf"},"data":{"a":"\#(long)"}}"#)
     #expect(response.code == 413 && response.json["reason"] == "RequestEntityTooLarge")
@@ -64,7 +64,7 @@ import Testing
         + #"Kind string "json:\"kind,omitempty\"" } (5b5d)"#
     ),
   ])
-  func `what is no object is told with Go's words`(text: String, reason: String) {
+  func `a body that is not an object is rejected with Go's message`(text: String, reason: String) {
     let response = post(text)
     #expect(response.code == 400 && response.json["reason"] == "BadRequest")
     #expect(response.json["message"]?.string == Self.unrecognized + reason)
@@ -87,14 +87,14 @@ import Testing
     ("'", #"invalid character '\'' looking for beginning of value"#),
     (#"{"a":[{}, [], "#, "unexpected end of JSON input"),
   ])
-  func `what is no JSON is told as Go tells it`(text: String, reason: String) {
+  func `invalid JSON gets the same message as in Go`(text: String, reason: String) {
     #expect(GoSyntaxError.text(of: Bytes(text)) == reason)
   }
 
   @Test(arguments: [
     "{}", "[]", "1", "-0.5e-3", #"{"a":[{"b":[1,2,{}]},[],"\u00e4\n"],"c":null}"#, " true\n",
   ])
-  func `what is JSON is no error`(text: String) {
+  func `valid JSON has no syntax error`(text: String) {
     #expect(GoSyntaxError.text(of: Bytes(text)) == nil)
   }
 
@@ -135,7 +135,7 @@ import Testing
         + "registered for version \"apps/v1\" in scheme \"pkg/api/legacyscheme/scheme.go:30\""
     ),
   ])
-  func `what is no object of the kind is told with its field`(
+  func `a body that does not match the kind is rejected with the invalid field`(
     path: String, text: String, message: String
   ) {
     let response = post(text, to: path)
@@ -148,7 +148,7 @@ import Testing
   private static let unknown = #"{"metadata":{"name":"cf"},"zz":1}"#
 
   @Test(arguments: ["", "?fieldValidation=Warn", "?fieldValidation="])
-  func `an unknown field is told in a warning, and dropped`(query: String) {
+  func `an unknown field is dropped with a warning`(query: String) {
     let response = post(Self.unknown, query: query)
     #expect(response.code == 201 && response.json["zz"] == nil)
     #expect(response.fields.values(of: "warning") == ["299 - \"unknown field \\\"zz\\\"\""])
@@ -173,7 +173,7 @@ import Testing
     ),
     (maps, #"{"metadata":{"name":"cf"},"Data":{}}"#, #"unknown field "Data""#, "ConfigMap"),
   ])
-  func `strict decoding refuses what is unknown or twice`(
+  func `strict decoding rejects unknown and duplicate fields`(
     path: String, text: String, errors: String, kind: String
   ) {
     let response = post(text, to: path, query: "?fieldValidation=Strict")
@@ -206,7 +206,7 @@ import Testing
         + #"dropped when using apply""#
     ),
   ])
-  func `a pod that is hardly meant so is warned of`(container: String, warning: String) {
+  func `a pod with a likely mistake gets a warning`(container: String, warning: String) {
     let response = post(Self.pod(container), to: Self.pods)
     #expect(response.code == 201)
     #expect(response.fields.values(of: "warning") == [Bytes(warning)])
@@ -215,7 +215,7 @@ import Testing
         .fields["warning"] == nil)
   }
 
-  @Test func `endpoints are warned of, also where they are refused`() {
+  @Test func `Endpoints get a deprecation warning even if they are rejected`() {
     let path = "/api/v1/namespaces/v/endpoints"
     let text =
       #"299 - "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice""#
@@ -230,7 +230,7 @@ import Testing
   }
 
   /// The messages are from kube-apiserver's api/pod/warnings.go and its kinds' strategies.
-  @Test func `what is hardly meant so is told in warnings, where it is taken`() {
+  @Test func `likely mistakes get warnings if the object is accepted`() {
     func warnings(_ response: APIResponse) -> [String] {
       response.fields.values(of: "warning").map {
         String($0.text.dropFirst(7).dropLast()).replacing("\\\"", with: "\"")
@@ -265,7 +265,7 @@ import Testing
       ])
   }
 
-  @Test func `a change is warned of once`() {
+  @Test func `only the update that introduces a problem gets a warning`() {
     let harness = APIHarness()
     harness.send("POST", "/api/v1/namespaces", body: ["metadata": ["name": "v"]])
     let path = "/apis/apps/v1/namespaces/v/deployments"
@@ -300,13 +300,13 @@ import Testing
     #expect(warning(["spec": ["replicas": 2]]) == nil)
   }
 
-  @Test func `a field that comes twice is told in a warning, and the last one counts`() {
+  @Test func `a duplicate field gets a warning and its last value is used`() {
     let response = post(#"{"metadata":{"name":"cf"},"data":{"a":"1"},"data":{"b":"2"}}"#)
     #expect(response.code == 201 && response.json["data"] == ["b": "2"])
     #expect(response.fields.values(of: "warning") == ["299 - \"duplicate field \\\"data\\\"\""])
   }
 
-  @Test func `yaml means what it means to kubectl`() {
+  @Test func `YAML is interpreted as kubectl does`() {
     let yaml = "metadata:\n  name: y\n"
     let response = post(yaml, type: "application/yaml")
     #expect(response.code == 400)
@@ -325,7 +325,7 @@ import Testing
         + "yaml: unmarshal errors:\n  line 3: key \"name\" already set in map")
   }
 
-  @Test func `nulls and empty statuses are as if nobody had written them`() {
+  @Test func `nulls and empty statuses are treated as absent`() {
     let response = post(
       #"{"metadata":{"name":"p","creationTimestamp":null,"annotations":null},"status":{},"#
         + #""spec":{"nodeName":null,"containers":[{"name":"c","image":"a","resources":{}}]}}"#,
@@ -357,7 +357,9 @@ import Testing
       "Too long: may not be more than 128 bytes"
     ),
   ])
-  func `options are checked`(query: String, field: String, reason: String, message: String) {
+  func `invalid query options are rejected`(
+    query: String, field: String, reason: String, message: String
+  ) {
     let response = post(#"{"metadata":{"name":"cf"}}"#, query: "?\(query)")
     #expect(response.code == 422 && response.json["reason"] == "Invalid")
     #expect(
@@ -368,7 +370,7 @@ import Testing
     #expect(response.json["details"]?["group"] == "meta.k8s.io")
   }
 
-  @Test func `parameters that nobody knows are ignored`() {
+  @Test func `unknown query parameters are ignored`() {
     #expect(post(#"{"metadata":{"name":"cf"}}"#, query: "?zz=1&pretty=false").code == 201)
   }
 }

@@ -5,7 +5,7 @@ import Testing
 
 @testable import APIServerCore
 
-@Suite struct `The window of changes` {
+@Suite struct `The change window` {
   private func object(_ kind: Kind, _ name: String, _ revision: Int64) -> StoredObject {
     StoredObject(
       key: .object(ObjectKey(kind, namespace: "v", name: name)), json: JSONObject(),
@@ -40,7 +40,7 @@ import Testing
     }
   }
 
-  @Test func `tells a revision of several quotas again`() {
+  @Test func `a revision that changed several quotas is sent again`() {
     let all = window(holding: 6)
     #expect(resumedChanges(all, .resourceQuota, after: 9) == ["a 11", "b 11", "a 12"])
     #expect(resumedChanges(all, .resourceQuota, after: 10) == ["a 11", "b 11", "a 12"])
@@ -52,7 +52,7 @@ import Testing
 
   /// The client may have missed one of the two changes, and one can no longer be sent.
   @Test(arguments: [2, 3])
-  func `of which it lacks a quota's change begins behind that revision`(count: Int) {
+  func `a watch cannot resume at a revision with an evicted quota change`(count: Int) {
     let rest = window(holding: count)
     #expect(resumedChanges(rest, .resourceQuota, after: 11) == nil)
     #expect(resumedChanges(rest, .resourceQuota, after: 12) == [])
@@ -60,19 +60,19 @@ import Testing
     #expect(resumedChanges(rest, .pod, after: 10) == nil)
   }
 
-  @Test func `of which it lacks other changes tells the quotas' again`() {
+  @Test func `quota changes are sent again if only other changes were evicted`() {
     let rest = window(holding: 4)
     #expect(resumedChanges(rest, .resourceQuota, after: 11) == ["a 11", "b 11", "a 12"])
     #expect(resumedChanges(rest, .resourceQuota, after: 10) == nil)
   }
 
-  @Test func `of which it lacks the only quota's change goes on`() {
+  @Test func `a watch can resume at a revision whose only quota change was evicted`() {
     let rest = window(holding: 0)
     #expect(resumedChanges(rest, .resourceQuota, after: 12) == [])
     #expect(resumedChanges(rest, .resourceQuota, after: 11) == nil)
   }
 
-  @Test func `that begins at a revision tells its quotas again if it has several`() {
+  @Test func `a window that starts at a revision of several quotas sends them again`() {
     var window = ChangeWindow(countMax: 6, bytesMax: 1 << 20)
     let (a, b) = (object(.resourceQuota, "a", 11), object(.resourceQuota, "b", 11))
     window.restart(at: 11, quotas: [a, b])
@@ -91,7 +91,7 @@ import Testing
   /// Simulates an API server that started at revision 12, received a change, and then loaded the
   /// earlier changes.
   @Test(arguments: [(7, 9), (4, 11), (3, 11), (2, 12), (1, 12)])
-  func `takes the past in front of its own, the newest first`(capacity: Int, start: Int64) {
+  func `past changes are prepended, preferring the newest`(capacity: Int, start: Int64) {
     var window = ChangeWindow(countMax: capacity, bytesMax: 1 << 20)
     window.restart(at: 12)
     let first = window.end
@@ -107,7 +107,7 @@ import Testing
     #expect(quotas == (capacity == 7 ? ["a 11", "b 11", "a 12"] : nil))
   }
 
-  @Test func `that has moved on takes no past, for there is a gap`() {
+  @Test func `past changes are not prepended once the window has advanced`() {
     var window = ChangeWindow(countMax: 1, bytesMax: 1 << 20)
     window.restart(at: 12)
     for revision in 13...14 as ClosedRange<Int64> {

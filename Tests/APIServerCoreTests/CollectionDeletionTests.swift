@@ -30,7 +30,7 @@ import Testing
     response.json["items"]?.array?.map { $0["metadata"]?["name"]?.string }
   }
 
-  @Test func `all of a namespace go, one revision each, and are told`() {
+  @Test func `all objects of a namespace are deleted, one per revision, and returned`() {
     let harness = harness()
     let revision = harness.store.revision
     let response = harness.send("DELETE", maps)
@@ -42,7 +42,7 @@ import Testing
     #expect(names(harness.send("DELETE", maps)) == [])
   }
 
-  @Test func `a selector chooses, and a trial deletes nothing`() {
+  @Test func `a selector limits the deletion and a dry run deletes nothing`() {
     let harness = harness()
     let revision = harness.store.revision
     let dryRun = harness.send("DELETE", "\(maps)?labelSelector=l%3Dx&dryRun=All")
@@ -56,7 +56,7 @@ import Testing
     #expect(wrong.json["message"] == "field label not supported: spec.zz")
   }
 
-  @Test func `what finalizers hold is marked`() {
+  @Test func `objects with finalizers are marked for deletion`() {
     let harness = harness()
     let held = harness.send(
       "POST", maps, body: ["metadata": ["name": "d", "finalizers": ["e.example/f"]]])
@@ -67,7 +67,7 @@ import Testing
     #expect(marked.json["metadata"]?["deletionTimestamp"]?.string != nil)
   }
 
-  @Test func `what somebody else changes meanwhile goes as well`() {
+  @Test func `an object that is changed concurrently is also deleted`() {
     let harness = harness()
     let other = harness.startServer()
     var isFirst = true
@@ -86,7 +86,7 @@ import Testing
     #expect(harness.send("GET", path).code == 404)
   }
 
-  @Test func `namespaces are deleted one by one, by their names`() {
+  @Test func `namespaces cannot be deleted as a collection`() {
     let response = harness().send("DELETE", "/api/v1/namespaces")
     #expect(response.code == 405 && response.json["reason"] == "MethodNotAllowed")
   }

@@ -36,7 +36,9 @@ import Testing
     )
   }
 
-  @Test(arguments: [1, 3]) func `fill a quota exactly, with few retries`(servers: Int) {
+  @Test(arguments: [1, 3]) func `concurrent creates fill a quota exactly, with few retries`(
+    servers: Int
+  ) {
     for _ in 1..<servers { harness.startServer() }
     let hard: JSONValue = ["configmaps": "110"]
     harness.send("POST", quota, body: ["metadata": ["name": "q"], "spec": ["hard": hard]])
@@ -50,7 +52,7 @@ import Testing
     #expect(harness.send("GET", "\(quota)/q").json["status"]?["used"] == hard)
   }
 
-  @Test func `to one object all succeed, with few retries`() {
+  @Test func `concurrent writes to one object all succeed, with few retries`() {
     harness.send("POST", maps, body: ["metadata": ["name": "m"]]).expect(201)
     let result = burst(120) {
       $0.begin("PATCH", "\(maps)/m", fields: merge, body: ["data": ["last": .string($1)]])

@@ -6,7 +6,7 @@ import Testing
 
 @testable import APIServerCore
 
-@Suite struct `Requests of the page` {
+@Suite struct `Dashboard requests` {
   private let now = WallTime(milliseconds: 1_000_000)
 
   private func request(_ fields: HeaderFields, by user: ClientCertificate? = nil) -> APIRequest {
@@ -16,7 +16,7 @@ import Testing
     return request
   }
 
-  @Test func `are handed over with what RBAC allows their user`() throws {
+  @Test func `a request is handed over with its user's RBAC permissions`() throws {
     let scenario = RBACScenario()
     scenario.clusterRole("store", [["nonResourceURLs": ["/page/api/store"], "verbs": ["get"]]])
     scenario.bindCluster("store", to: RBACScenario.user("ada"))
@@ -31,7 +31,7 @@ import Testing
     #expect(scenario.code(nil, "GET", "/pages") == 403)
   }
 
-  @Test func `name a session only by the key together with the cookie of their port`() {
+  @Test func `a session requires both the key header and the cookie of its port`() {
     func secret(_ fields: HeaderFields) -> String? {
       DashboardCookie(of: request(fields)).sessionSecret
     }
@@ -41,7 +41,7 @@ import Testing
     #expect(secret(["cookie": "__Host-keelson-page-6444=c", "keelson-page-key": "k"]) == nil)
   }
 
-  @Test func `get the link's credentials in place of their own`() throws {
+  @Test func `a session request gets the link's credentials instead of its own`() throws {
     let linkRequest = request([
       "authorization": "Bearer t", "impersonate-user": "ada", "accept": "a",
     ])
@@ -51,7 +51,7 @@ import Testing
     #expect(lent.fields == ["accept": "b", "authorization": "Bearer t", "impersonate-user": "ada"])
   }
 
-  @Test func `have a session that ends with its certificate`() throws {
+  @Test func `a session expires with its certificate`() throws {
     let end = WallTime(milliseconds: 1_060_000)
     let ada = ClientCertificate(commonName: "ada", organizations: ["dev"], notAfter: end)
     let link = DashboardCredentials(of: request([:], by: ada)).expiring(seconds: 10, from: now)

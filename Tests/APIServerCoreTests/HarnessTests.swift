@@ -16,7 +16,7 @@ import Testing
     return harness
   }
 
-  @Test func `what one has acknowledged, another one reads at once`() {
+  @Test func `a write acknowledged by one server is immediately readable on another`() {
     let harness = harness()
     let other = harness.startServer()
     other.holdsDeliveries = true
@@ -29,7 +29,7 @@ import Testing
     #expect(other.responses[read]?.json["data"]?["a"] == "1")
   }
 
-  @Test func `what is not there is not found`() {
+  @Test func `a missing object returns 404`() {
     let response = harness().send("GET", "/api/v1/namespaces/w/configmaps/none")
     #expect(response.code == 404)
     #expect(response.json["message"] == "configmaps \"none\" not found")

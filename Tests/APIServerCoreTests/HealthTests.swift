@@ -19,11 +19,11 @@ import Testing
     "/healthz", "/livez", "/readyz", "/readyz/ping", "/readyz/informer-sync", "/healthz/etcd",
     "/livez/etcd", "/readyz/etcd", "/readyz/etcd-readiness",
   ])
-  func `good is ok`(_ path: String) {
+  func `a healthy endpoint returns ok`(_ path: String) {
     #expect(response(path) == (200, "ok"))
   }
 
-  @Test func `verbose tells each check`() {
+  @Test func `verbose output lists each check`() {
     #expect(
       response("/readyz?verbose") == (200, "[+]ping ok\n[+]informer-sync ok\nreadyz check passed\n")
     )
@@ -38,7 +38,7 @@ import Testing
         ))
   }
 
-  @Test func `a server without its view lives and is not ready`() {
+  @Test func `a server without a populated view is live but not ready`() {
     #expect(response("/livez", isFilled: false) == (200, "ok"))
     #expect(
       response("/readyz", isFilled: false)
@@ -46,7 +46,7 @@ import Testing
     #expect(response("/readyz?exclude=informer-sync", isFilled: false) == (200, "ok"))
   }
 
-  @Test func `a store that does not answer is told of, and the server lives`() {
+  @Test func `an unresponsive store fails its check but the server stays live`() {
     let harness = APIHarness()
     harness.server.holds = { _ in true }
     let probe = harness.begin("GET", "/readyz/etcd")
@@ -58,7 +58,7 @@ import Testing
     #expect(harness.send("GET", "/livez").code == 200)
   }
 
-  @Test func `a hook of the start is good once what it makes is there`() {
+  @Test func `a post-start hook check passes once its objects exist`() {
     let harness = APIHarness()
     let path = "/livez/poststarthook/scheduling/bootstrap-system-priority-classes"
     #expect(harness.send("GET", path).code == 500)
@@ -75,13 +75,13 @@ import Testing
     #expect(harness.send("GET", path).body == "ok")
   }
 
-  @Test func `a check that is none is not found`() {
+  @Test func `an unknown check returns 404`() {
     #expect(response("/livez/etcd-readiness").code == 404)
     #expect(response("/readyz/nope").code == 404)
     #expect(response("/readyz/ping/more").code == 404)
   }
 
-  @Test func `the root lists what there is to read`() {
+  @Test func `the root path lists the served paths`() {
     let paths = APIHarness().send("GET", "/").json["paths"]?.array?.compactMap(\.string) ?? []
     #expect(paths.contains("/api/v1") && paths.contains("/apis/apps") && paths.contains("/livez"))
     #expect(paths == paths.sorted())

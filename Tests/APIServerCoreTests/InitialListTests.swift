@@ -9,7 +9,7 @@ import Testing
 
 /// A starting API server lists all objects page by page. It decodes one page while the next
 /// arrives, and serves requests once it has them all.
-@Suite struct `The first list` {
+@Suite struct `The initial list` {
   private var cache = WatchCache()
   private var random = PRNG(seed: 1)
 
@@ -44,7 +44,7 @@ import Testing
 
   /// Two threads decode pages, and the later page may finish first.
   @Test(arguments: [false, true])
-  mutating func `is whole once its last page's objects are there`(isInOrder: Bool) throws {
+  mutating func `the list is complete once all of its pages are decoded`(isInOrder: Bool) throws {
     _ = cache.beginListing()
     let first = try firstPage([Self.map(1, revision: 4), Self.map(2, revision: 5)], at: 7)
     let last = try lastPage([Self.map(3, revision: 6)], at: 9)
@@ -62,7 +62,7 @@ import Testing
     #expect(update.isRelist && update.changes.map(\.revision) == [4, 5, 6])
   }
 
-  @Test mutating func `of a store without objects is whole too`() throws {
+  @Test mutating func `the list of an empty store also completes`() throws {
     _ = cache.beginListing()
     let page = try lastPage([], at: 1)
     #expect(!cache.isReady)
@@ -71,7 +71,7 @@ import Testing
   }
 
   /// Access rules are built from the changes, so these must include unchanged objects.
-  @Test mutating func `begun anew it tells of every object once`() throws {
+  @Test mutating func `a restarted list reports every object once`() throws {
     _ = cache.beginListing()
     let old = try firstPage([Self.map(1, revision: 4), Self.map(2, revision: 5)], at: 7)
     let restarted = cache.handle(

@@ -26,7 +26,7 @@ import Testing
 
   private let path = "/api/v1/namespaces/w/pods"
 
-  @Test func `waits for the namespace's account`() {
+  @Test func `pod creation waits for the default service account`() {
     let harness = harness()
     let id = harness.begin("POST", path, body: pod())
     #expect(harness.server.responses[id] == nil)
@@ -36,7 +36,7 @@ import Testing
     #expect(harness.server.responses[id]?.code == 201)
   }
 
-  @Test func `is refused when the account does not come`() {
+  @Test func `the pod is rejected if the account is not created in time`() {
     let harness = harness()
     let id = harness.begin("POST", path, body: pod())
     harness.advance(.seconds(2))
@@ -48,7 +48,7 @@ import Testing
         + "\"default\" not found")
   }
 
-  @Test func `waits for no other account, and not without a namespace`() {
+  @Test func `pod creation does not wait for another account or a missing namespace`() {
     let harness = harness()
     #expect(harness.send("POST", path, body: pod(account: "robot")).code == 403)
     #expect(harness.send("POST", "/api/v1/namespaces/none/pods", body: pod()).code == 404)

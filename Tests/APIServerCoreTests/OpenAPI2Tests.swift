@@ -19,7 +19,7 @@ import Testing
     return try #require(OpenAPI2.response(exchange))
   }
 
-  @Test func `what is asked for is what comes`() throws {
+  @Test func `the document is served in the requested format`() throws {
     let json = try response("application/json, */*")
     #expect(json.status == .ok && json.fields["content-type"] == "application/json")
     let protobuf = try response(Self.type)
@@ -31,7 +31,7 @@ import Testing
     #expect(try response("text/html").status.rawValue == 406)
   }
 
-  @Test func `every reference leads to a definition`() throws {
+  @Test func `every reference resolves to a definition`() throws {
     let document = try JSONValue(parsing: response("application/json").body)
     let definitions = try #require(document["definitions"]?.object)
     var references: Set<String> = []
@@ -50,7 +50,7 @@ import Testing
   }
 
   /// kubectl 1.27 sends `fieldValidation` only where a kind's PATCH has it.
-  @Test func `kinds that can be patched take fieldValidation`() throws {
+  @Test func `patchable kinds list the fieldValidation parameter`() throws {
     let document = try JSONValue(parsing: response("application/json").body)
     let patch = document["paths"]?["/apis/apps/v1/namespaces/{namespace}/deployments/{name}"]?[
       "patch"]
@@ -62,7 +62,7 @@ import Testing
   }
 
   /// The expected bytes use the field numbers of gnostic's OpenAPIv2.proto.
-  @Test func `protobuf of a small document`() {
+  @Test func `a small document is encoded as the expected protobuf`() {
     let document = JSONObject([
       .init(
         name: "paths",

@@ -16,7 +16,7 @@ import Testing
     return try JSONValue(parsing: response.body)
   }
 
-  @Test func `the root names every group and version, each with its hash`() throws {
+  @Test func `the root lists every group and version with its hash`() throws {
     let paths = try #require(try Self.document("/openapi/v3")["paths"]?.object)
     #expect(paths.count == 22)
     let apps = paths["apis/apps/v1"]?["serverRelativeURL"]?.string ?? ""
@@ -25,7 +25,7 @@ import Testing
   }
 
   /// kubectl sends fieldValidation only to a PATCH that lists it (kubectl-wire section 3).
-  @Test func `a patch of a kind takes fieldValidation`() throws {
+  @Test func `a kind's patch operation lists the fieldValidation parameter`() throws {
     let paths = try #require(try Self.document("/openapi/v3/apis/apps/v1")["paths"]?.object)
     let patches = paths.members.compactMap { $0.value["patch"] }.filter {
       $0["x-kubernetes-group-version-kind"]?["kind"] == "Deployment"
@@ -37,7 +37,7 @@ import Testing
     }
   }
 
-  @Test func `every reference leads to a schema of the same document`() throws {
+  @Test func `every reference resolves to a schema in the same document`() throws {
     for version in GroupVersion.published {
       let path = version.group.isEmpty ? "api/v1" : "apis/\(version.name)"
       let document = try Self.document("/openapi/v3/\(path)")
@@ -54,7 +54,7 @@ import Testing
   }
 
   /// The expected values are from a real server's types.json, in OpenAPI notation.
-  @Test func `merge keys and list types are told`() throws {
+  @Test func `schemas include merge keys and list types`() throws {
     let schemas = try Self.document("/openapi/v3/api/v1")["components"]?["schemas"]
     let spec = schemas?["io.k8s.api.core.v1.PodSpec"]?["properties"]
     #expect(spec?["containers"]?["x-kubernetes-list-type"] == "map")
@@ -70,7 +70,7 @@ import Testing
   }
 
   /// Clients cache it without revalidation (kube-openapi handler3).
-  @Test func `a document under its hash is good for a year`() throws {
+  @Test func `a document requested by its hash can be cached for a year`() throws {
     func fields(_ target: String) throws -> HeaderFields {
       let info = try #require(RequestInfo(method: "GET", target: target))
       let moment = Moment(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
@@ -91,7 +91,7 @@ import Testing
     }
   }
 
-  @Test func `a document that a client has is not sent again`() throws {
+  @Test func `a document that the client already has is not sent again`() throws {
     var request = APIRequest(method: "GET", target: "/openapi/v3/api/v1")
     let info = try #require(RequestInfo(method: "GET", target: "/openapi/v3/api/v1"))
     let moment = Moment(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))

@@ -34,7 +34,7 @@ import Testing
   private static let json = "application/json-patch+json"
   private static let strategic = "application/strategic-merge-patch+json"
 
-  @Test func `each kind of patch changes what it says`() {
+  @Test func `each patch type applies its changes`() {
     let harness = harness()
     let merged = patch(harness, Self.merge, #"{"data":{"a":null,"b":"2"}}"#)
     #expect(merged.code == 200 && merged.json["data"] == ["b": "2"])
@@ -60,7 +60,7 @@ import Testing
     #expect(harness.store.revision == revision)
   }
 
-  @Test func `a patch is made again where somebody else was first`() {
+  @Test func `a patch is retried after a concurrent write`() {
     let harness = harness()
     var isFirst = true
     let path = "\(maps)/pt"
@@ -79,7 +79,7 @@ import Testing
     #expect(mine.json["data"] == ["a": "1", "other": "1", "mine": "1"])
   }
 
-  @Test func `a version in a patch is a precondition`() {
+  @Test func `a resourceVersion in a patch is a precondition`() {
     let harness = harness()
     let stale = patch(
       harness, Self.merge, #"{"metadata":{"resourceVersion":"1"},"data":{"a":"2"}}"#)
@@ -104,7 +104,9 @@ import Testing
       "error decoding patch: json: cannot unmarshal object into Go value of type []handlers.jsonPatchOp"
     ),
   ])
-  func `a body that is no patch is told`(type: String, text: String, message: String) {
+  func `a body that is not a valid patch is rejected with Go's message`(
+    type: String, text: String, message: String
+  ) {
     let response = patch(harness(), type, text)
     #expect(response.code == 400 && response.json["reason"] == "BadRequest")
     #expect(response.json["message"]?.string == message)
@@ -114,14 +116,14 @@ import Testing
     #"[{"op":"zap","path":"/a"}]"#, #"[{"op":"test","path":"/data/a","value":"2"}]"#,
     #"[{"op":"replace","path":"/zz/a","value":"2"}]"#,
   ])
-  func `a JSON patch that does not fit is refused without a reason`(text: String) {
+  func `a JSON patch that cannot be applied is rejected without a reason`(text: String) {
     let response = patch(harness(), Self.json, text)
     #expect(response.code == 422 && response.json["reason"] == "Invalid")
     #expect(
       response.json["message"] == "the server rejected our request due to an error in our request")
   }
 
-  @Test func `a JSON patch has a bound`() {
+  @Test func `a JSON patch with too many operations is rejected`() {
     let operations = Array(
       repeating: #"{"op":"test","path":"/data/a","value":"1"}"#, count: 10_001)
     let response = patch(harness(), Self.json, "[\(operations.joined(separator: ","))]")
@@ -132,7 +134,7 @@ import Testing
         """)
   }
 
-  @Test func `what a patch may not make is told with the path patch`() {
+  @Test func `an invalid patch result is reported with the field path patch`() {
     let harness = harness()
     let unknown = patch(
       harness, Self.merge, #"{"zz":1}"#, query: "?fieldValidation=Strict")
@@ -161,7 +163,7 @@ import Testing
     #expect(warned.json["zz"] == nil)
   }
 
-  @Test func `strategic merge knows the keys of lists`() {
+  @Test func `a strategic merge patch merges lists by their keys`() {
     let harness = harness()
     let pods = "/api/v1/namespaces/v/pods"
     harness.send(
@@ -190,7 +192,7 @@ import Testing
       directive.json["message"] == "unknown patch type: zz in map: map[$patch:zz name:c]")
   }
 
-  @Test func `a patch is of what is there, in a type that is known`() {
+  @Test func `a patch requires an existing object and a supported content type`() {
     let harness = harness()
     let none = patch(harness, Self.merge, "{}", "\(maps)/none")
     #expect(none.code == 404 && none.json["message"] == "configmaps \"none\" not found")
@@ -210,7 +212,9 @@ import Testing
     #expect(renamed.code == 400)
   }
 
-  @Test func `only the status is patched below status, and all else above it`() throws {
+  @Test func `the status subresource patches only the status, and the object all other fields`()
+    throws
+  {
     let harness = harness()
     let deployments = "/apis/apps/v1/namespaces/v/deployments"
     let created = harness.send(
@@ -239,7 +243,7 @@ import Testing
     #expect(harness.send("PUT", "\(maps)/pt/status", body: [:]).code == 404)
   }
 
-  @Test func `a scale speaks of replicas alone`() {
+  @Test func `the scale subresource changes only the replicas`() {
     let harness = harness()
     let sets = "/apis/apps/v1/namespaces/v/replicasets"
     harness.send(
@@ -282,7 +286,7 @@ import Testing
 
   private static let apply = "application/apply-patch+yaml"
 
-  @Test func `apply makes, changes and leaves alone`() {
+  @Test func `apply creates an object, updates it, and skips a no-op`() {
     let harness = harness()
     let path = "\(maps)/ap"
     let yaml = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: ap\ndata:\n  a: '1'\n"
@@ -341,13 +345,15 @@ import Testing
     ),
     ("?fieldManager=m", "a: [", 400, ""),
   ])
-  func `what apply refuses`(query: String, text: String, code: Int, message: String) {
+  func `invalid apply requests are rejected`(
+    query: String, text: String, code: Int, message: String
+  ) {
     let response = patch(harness(), Self.apply, text, query: query)
     #expect(response.code == code, "\(response.body)")
     if !message.isEmpty { #expect(response.json["message"]?.string == message) }
   }
 
-  @Test func `a scale is applied by its own manager`() {
+  @Test func `applying a Scale records its own field manager`() {
     let harness = harness()
     let sets = "/apis/apps/v1/namespaces/v/replicasets"
     harness.send(
@@ -376,7 +382,7 @@ import Testing
     #expect(mine?["fieldsV1"] == ["f:spec": ["f:replicas": [:]]])
   }
 
-  @Test func `finalizers go, and with the last one the object`() {
+  @Test func `removing the last finalizer deletes the object`() {
     let harness = harness()
     patch(harness, Self.merge, #"{"metadata":{"finalizers":["e.example/f"]}}"#).expect(200)
     let marked = harness.send("DELETE", "\(maps)/pt")

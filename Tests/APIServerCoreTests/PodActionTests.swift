@@ -7,7 +7,7 @@ import Testing
 @testable import APIServerCore
 
 /// The expected codes, reasons and messages are those of kube-apiserver 1.33.13.
-@Suite struct `What is done with pods` {
+@Suite struct `Pod binding, eviction and deletion` {
   private let pods = "/api/v1/namespaces/v/pods"
   private let budgets = "/apis/policy/v1/namespaces/v/poddisruptionbudgets"
 
@@ -46,7 +46,7 @@ import Testing
 
   // MARK: - Binding
 
-  @Test func `a pod is bound once`() {
+  @Test func `a pod can be bound only once`() {
     let harness = harness()
     let bound = harness.send("POST", "\(pods)/up/binding", body: binding("up"))
     #expect(bound.code == 201 && bound.json["status"] == "Success")
@@ -60,7 +60,7 @@ import Testing
     #expect(again.json["details"] == ["name": "up", "kind": "pods/binding"])
   }
 
-  @Test func `the older path binds the pod that the body names`() {
+  @Test func `the legacy bindings path binds the pod that the body names`() {
     let harness = harness()
     let path = "/api/v1/namespaces/v/bindings"
     #expect(harness.send("POST", path, body: binding("none")).code == 404)
@@ -71,7 +71,7 @@ import Testing
     #expect(harness.send("POST", "/api/v1/bindings", body: binding("up")).code == 405)
   }
 
-  @Test func `a pod is bound to nodes alone`() {
+  @Test func `a pod can be bound only to a node`() {
     let response = harness().send("POST", "\(pods)/up/binding", body: binding("up", kind: "X"))
     #expect(response.code == 500 && response.json["reason"] == nil)
     #expect(
@@ -81,7 +81,7 @@ import Testing
 
   // MARK: - Eviction
 
-  @Test func `a pod without a budget is evicted as it is deleted`() {
+  @Test func `evicting a pod without a budget deletes it`() {
     let harness = harness(bound: true)
     let dryRun = evict(harness, query: "?dryRun=All")
     #expect(dryRun.code == 201)
@@ -138,7 +138,7 @@ import Testing
     ]
   }
 
-  @Test func `a budget that allows nothing keeps the pod`() {
+  @Test func `a budget that allows no disruption blocks the eviction`() {
     let harness = harnessWithBudget(status(0))
     let rejected = evict(harness)
     #expect(rejected.code == 429 && rejected.json["reason"] == "TooManyRequests")
@@ -155,7 +155,7 @@ import Testing
     #expect(harness.send("GET", "\(pods)/up").json["metadata"]?["deletionTimestamp"] == nil)
   }
 
-  @Test func `a disruption is spent with the pod`() {
+  @Test func `an eviction updates the budget in the same revision`() {
     let harness = harnessWithBudget(status(1).with("desiredHealthy", 0))
     let revision = harness.store.revision
     #expect(evict(harness).code == 201)
@@ -168,7 +168,7 @@ import Testing
     #expect(harness.send("GET", "\(pods)/up").code == 404)
   }
 
-  @Test func `evictions that come at once take turns at their budget`() {
+  @Test func `concurrent evictions update their budget one at a time`() {
     let harness = harnessWithBudget(status(15))
     let names = (0..<20).map { "p\($0)" }
     for name in names {
@@ -192,11 +192,11 @@ import Testing
     #expect(server.calls.count(where: isTxn) - before <= 2 * names.count)
   }
 
-  @Test func `a status that is out of date lets no needed pod go`() {
+  @Test func `an outdated budget status does not allow evicting a needed pod`() {
     #expect(evict(harnessWithBudget(status(1).with("currentHealthy", 2))).code == 429)
   }
 
-  @Test func `an unhealthy pod goes where its budget is met, or lets it`() {
+  @Test func `an unhealthy pod is evicted if its budget is met or its policy allows it`() {
     #expect(evict(harnessWithBudget(status(0), ready: false)).code == 201)
     let unmet = status(0).with("desiredHealthy", 2)
     #expect(evict(harnessWithBudget(unmet, ready: false)).code == 429)
@@ -206,7 +206,7 @@ import Testing
 
   // MARK: - Pod subresources
 
-  @Test func `containers for debugging are added, and only that`() {
+  @Test func `ephemeral containers can only be added`() {
     let harness = harness()
     let path = "\(pods)/up/ephemeralcontainers"
     func put(_ containers: JSONValue) -> APIResponse {
@@ -241,7 +241,7 @@ import Testing
     #expect(harness.send("PUT", "\(pods)/up", body: complete).code == 200)
   }
 
-  @Test func `resources change within the pod's class of service`() {
+  @Test func `a resize must stay within the pod's QoS class`() {
     let harness = harness()
     let path = "\(pods)/up/resize"
     func resize(_ requests: JSONValue) -> APIResponse {
@@ -291,7 +291,7 @@ import Testing
 
   // MARK: - Deletion
 
-  @Test func `an unbound pod goes at once, a bound one with its grace`() {
+  @Test func `an unbound pod is deleted immediately and a bound pod gracefully`() {
     let harness = harness()
     let deleted = harness.send("DELETE", "\(pods)/up")
     #expect(deleted.code == 200 && deleted.json["kind"] == "Pod")
@@ -311,7 +311,7 @@ import Testing
     #expect(bound.send("GET", "\(pods)/up").code == 404)
   }
 
-  @Test func `a deletion holds its preconditions`() {
+  @Test func `a deletion checks its preconditions`() {
     let harness = harness()
     let maps = "/api/v1/namespaces/v/configmaps"
     let created = harness.send("POST", maps, body: ["metadata": ["name": "cf"]]).json["metadata"]
@@ -346,7 +346,7 @@ import Testing
     #expect(harness.send("DELETE", "\(maps)/cf").code == 404)
   }
 
-  @Test func `a deletion's options are checked`() {
+  @Test func `a deletion's options are validated`() {
     let harness = harness()
     func causes(_ body: JSONValue) -> JSONValue? {
       let response = harness.send("DELETE", "\(pods)/up", body: body)
@@ -393,7 +393,7 @@ import Testing
         """)
   }
 
-  @Test func `the propagation becomes a finalizer`() {
+  @Test func `the propagation policy becomes a finalizer`() {
     let harness = harness()
     let foreground = harness.send(
       "DELETE", "\(pods)/up", body: ["propagationPolicy": "Foreground"])

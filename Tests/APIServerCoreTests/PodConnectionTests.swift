@@ -32,7 +32,7 @@ import Testing
     return scenario.harness.server.forwarded[id]
   }
 
-  @Test func `go to the agent with their options and nothing but the handshake`() {
+  @Test func `a connection is forwarded with its options and only the handshake headers`() {
     let targets = [
       "exec?command=a+b&command=&command=%26%0d%0a%C3%A9&stdin=True&stdout=1&tty=False":
         "/exec/w/bound/main?command=a%20b&command=&command=%26%0D%0A%C3%A9&input=1&output=1",
@@ -45,7 +45,7 @@ import Testing
     }
   }
 
-  @Test func `are refused in Kubernetes' words`() {
+  @Test func `invalid connections are rejected with Kubernetes' messages`() {
     let messages = [
       "nobody/exec": "pods \"nobody\" not found", "bound/exec": "Upgrade request required",
       "unbound/portforward": "pod unbound does not have a host assigned",
@@ -57,7 +57,7 @@ import Testing
     #expect(scenario.harness.send("DELETE", "\(pods)/bound/exec").code == 405)
   }
 
-  @Test func `need the verb create, also by GET`() {
+  @Test func `a connection requires the create verb even with GET`() {
     scenario.role("read", [["apiGroups": [""], "resources": ["*"], "verbs": ["get"]]])
     scenario.role(
       "attach", [["apiGroups": [""], "resources": ["pods/attach"], "verbs": ["create"]]])

@@ -83,7 +83,7 @@ import Testing
     return (response.code, response.json["message"]?.string ?? "")
   }
 
-  @Test func `go to the agent of the pod's node, by its name and address`() {
+  @Test func `a log request is forwarded to the agent of the pod's node`() {
     #expect(
       forwarded("one")
         == AgentRequest(
@@ -92,7 +92,7 @@ import Testing
     #expect(forwarded("two", "?container=b")?.target == "/containerLogs/w/two/b")
   }
 
-  @Test func `take every option along`() {
+  @Test func `every log option is forwarded`() {
     let end: JSONValue = ["terminated": ["exitCode": 1, "startedAt": "2024-01-02T03:04:05Z"]]
     status(of: "one", [Self.status("main", ["running": [:]], last: end)])
     let query = "?follow=True&previous=1&timestamps=&tailLines=5&limitBytes=7&sinceSeconds=9"
@@ -104,7 +104,7 @@ import Testing
         == "/containerLogs/w/one/main?sinceTime=2026-11-22T10:00:00.000000Z")
   }
 
-  @Test func `need to know which container`() {
+  @Test func `a request must name a valid container if the pod has several`() {
     #expect(
       rejection("two")
         == (400, "a container name must be specified for pod two, choose one of: [a b]"))
@@ -118,7 +118,7 @@ import Testing
     ("ErrImagePull", "image can't be pulled"),
     ("ImagePullBackOff", "trying and failing to pull image"),
   ])
-  func `of a container that waits are refused with what it waits for`(
+  func `a request for a waiting container is rejected with the waiting reason`(
     reason: String, text: String
   ) {
     pod("w", on: "n1", containers: ["c"])
@@ -130,7 +130,7 @@ import Testing
         == (400, "previous terminated container \"c\" in pod \"w\" not found"))
   }
 
-  @Test func `of a pod that its node has not begun are waited for`() {
+  @Test func `a pod that its node has not started is reported as waiting`() {
     pod("w", on: "n1", containers: ["c"])
     #expect(
       rejection("w")
@@ -140,7 +140,7 @@ import Testing
         == (400, "previous terminated container \"c\" in pod \"w\" not found"))
   }
 
-  @Test func `of a container that crashed are those of its last attempt`() {
+  @Test func `a crashed container's log is that of its last instance`() {
     let end: JSONValue = ["terminated": ["exitCode": 1, "startedAt": "2024-01-02T03:04:05Z"]]
     pod("crashed", on: "n1", containers: ["c", "never"])
     status(
@@ -158,17 +158,17 @@ import Testing
         == (400, "container \"never\" in pod \"crashed\" is terminated"))
   }
 
-  @Test func `of a pod that no node has are none yet`() {
+  @Test func `an unscheduled pod's log returns 204`() {
     let response = harness.send("GET", "/api/v1/namespaces/w/pods/unbound/log")
     #expect(response.code == 204 && response.body.isEmpty)
     #expect(response.fields["content-type"] == nil)
   }
 
-  @Test func `of a node that serves none are refused`() {
+  @Test func `a request is rejected if the node serves no logs`() {
     #expect(rejection("light") == (501, "the agent of node \"hollow\" does not serve logs"))
   }
 
-  @Test func `of a pod that is not there are not found`() {
+  @Test func `a missing pod's log returns 404`() {
     #expect(rejection("none") == (404, "pods \"none\" not found"))
   }
 
@@ -181,18 +181,18 @@ import Testing
       "Forbidden: at most one of `sinceTime` or `sinceSeconds` may be specified"
     ),
   ])
-  func `take no options that make no sense`(query: String, message: String) {
+  func `out-of-range options are rejected`(query: String, message: String) {
     #expect(rejection("one", "?" + query) == (422, "PodLogOptions \"one\" is invalid: \(message)"))
   }
 
-  @Test func `take no options that are no numbers or times`() {
+  @Test func `options that are not valid numbers or times are rejected`() {
     #expect(
       rejection("one", "?tailLines=x")
         == (400, "strconv.ParseInt: parsing \"x\": invalid syntax"))
     #expect(rejection("one", "?sinceTime=yesterday").code == 400)
   }
 
-  @Test func `are for those who may get pods/log`() {
+  @Test func `reading logs requires the get verb on pods/log`() {
     let bob = ClientCertificate(commonName: "bob", organizations: [])
     let response = harness.send("GET", "/api/v1/namespaces/w/pods/one/log", user: bob)
     #expect(response.code == 403)

@@ -52,11 +52,11 @@ import Testing
       #"spec.imagePullSecrets[1].name: duplicate name "a""#
     ),
   ])
-  func `are kube-apiserver's`(spec: String, warning: String) throws {
+  func `the warnings match kube-apiserver's`(spec: String, warning: String) throws {
     #expect(try warnings(spec) == [warning])
   }
 
-  @Test func `name annotations that do nothing, unless the field is there`() throws {
+  @Test func `a non-functional annotation gets a warning unless its field is set`() throws {
     let annotations = """
       {"scheduler.alpha.kubernetes.io/critical-pod":"","seccomp.security.alpha.kubernetes.io/pod":"",
        "container.seccomp.security.alpha.kubernetes.io/c":""}
@@ -73,7 +73,7 @@ import Testing
     #expect(try warnings(profile, annotations: annotations).count == 2)
   }
 
-  @Test func `name AppArmor's annotation, as kube-apiserver 1.33 does`() throws {
+  @Test func `the AppArmor annotation gets the warning of kube-apiserver 1.33`() throws {
     let name = "container.apparmor.security.beta.kubernetes.io/c"
     #expect(
       try warnings(#""hostNetwork":false"#, annotations: #"{"\#(name)":"runtime/default"}"#) == [
@@ -83,7 +83,7 @@ import Testing
 
   /// In a pod, defaulting has already set it to 1, so kube-apiserver does not warn
   /// (Fixtures/registry/validation.md).
-  @Test func `name a negative grace period in templates only`() throws {
+  @Test func `a negative grace period gets a warning only in templates`() throws {
     let spec = #"{"terminationGracePeriodSeconds":-1}"#
     #expect(try warnings(#""terminationGracePeriodSeconds":-1"#) == [])
     let object = try JSONValue(parsing: Bytes(#"{"spec":{"template":{"spec":\#(spec)}}}"#)).object

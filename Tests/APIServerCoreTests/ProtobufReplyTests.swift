@@ -11,8 +11,8 @@ private let maps = "/api/v1/namespaces/w/configmaps"
 /// Accepts only protobuf, unlike kubectl's typed clients, which also accept JSON.
 private let onlyProtobuf: HeaderFields = ["accept": "application/vnd.kubernetes.protobuf"]
 
-@Suite struct `Replies in protobuf` {
-  @Test func `hold the object that JSON holds`() throws {
+@Suite struct `Protobuf responses` {
+  @Test func `a protobuf response contains the same object as JSON`() throws {
     let harness = APIHarness(namespace: "w", maps: 1)
     let response = harness.send("GET", "\(maps)/m0", fields: onlyProtobuf)
     #expect(response.fields["content-type"] == "application/vnd.kubernetes.protobuf")
@@ -23,7 +23,7 @@ private let onlyProtobuf: HeaderFields = ["accept": "application/vnd.kubernetes.
   }
 
   @Test(arguments: [0, 3, 300])
-  func `of lists hold every item`(count: Int) throws {
+  func `a protobuf list contains every item`(count: Int) throws {
     let harness = APIHarness(namespace: "w", maps: count)
     let response = harness.send("GET", maps, fields: onlyProtobuf)
     #expect(response.fields["content-type"] == "application/vnd.kubernetes.protobuf")
@@ -33,7 +33,7 @@ private let onlyProtobuf: HeaderFields = ["accept": "application/vnd.kubernetes.
     #expect(list.names == harness.send("GET", maps).json.names && list.names.count == count)
   }
 
-  @Test func `are asked for first by clients that read JSON too`() {
+  @Test func `protobuf is used if the client prefers it to JSON`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     let response = harness.send(
       "GET", maps, fields: ["accept": "application/vnd.kubernetes.protobuf,application/json"])
@@ -49,7 +49,7 @@ private let onlyProtobuf: HeaderFields = ["accept": "application/vnd.kubernetes.
     #expect(table.json["kind"] == "Table")
   }
 
-  @Test func `fall back to JSON for what has no protobuf form`() {
+  @Test func `a response falls back to JSON if an object has no protobuf form`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     harness.store.put(
       "/registry/configmaps/w/odd",
@@ -62,7 +62,7 @@ private let onlyProtobuf: HeaderFields = ["accept": "application/vnd.kubernetes.
     #expect(response.json.names == ["m0", "odd"])
   }
 
-  @Test func `of watches are frames behind their length`() throws {
+  @Test func `protobuf watch frames have a length prefix`() throws {
     let harness = APIHarness(namespace: "w", maps: 1)
     let watch = harness.begin(
       "GET",

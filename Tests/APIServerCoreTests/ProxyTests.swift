@@ -50,7 +50,7 @@ import Testing
     ("services/web:http/proxy/proxy", "http://10.244.0.7:9090/proxy"),
     ("services/https:web:80/proxy/?a=/b", "https://10.244.0.7:9090/?a=/b"),
   ])
-  func `leads to the port, with path and query as they were spelled`(
+  func `the proxy forwards to the port with the path and query unchanged`(
     path: String, url: String
   ) throws {
     let request = try proxied(path)
@@ -58,19 +58,19 @@ import Testing
   }
 
   @Test(arguments: ["POST", "PUT", "PATCH", "DELETE", "OPTIONS"])
-  func `passes other methods on, also without a path`(method: String) throws {
+  func `the proxy forwards other methods, even without a path`(method: String) throws {
     let request = try proxied("pods/web/proxy?a", method: method)
     #expect(request.method == method && request.target == "/?a")
   }
 
-  @Test func `keeps the page's session from the pod`() throws {
+  @Test func `the proxy does not forward the dashboard session to the pod`() throws {
     let request = try proxied(
       "pods/web/proxy/",
       fields: ["cookie": "a=1; __Host-keelson-page-6443=c; b=2", "keelson-page-key": "k"])
     #expect(request.fields["cookie"] == "a=1; b=2" && request.fields["keelson-page-key"] == nil)
   }
 
-  @Test func `sandboxes what a browser could load on the page's origin`() {
+  @Test func `the proxy sandboxes pages that a browser could load on the dashboard's origin`() {
     scenario.role("open", [["apiGroups": [""], "resources": ["pods/proxy"], "verbs": ["get"]]])
     scenario.bind("open", to: RBACScenario.user("system:anonymous"))
     func isSandboxed(_ user: ClientCertificate?, _ fields: HeaderFields = [:]) -> Bool {
@@ -85,7 +85,7 @@ import Testing
     ("kube-system", "127.0.0.1:9090", true), ("w", "127.0.0.1:9090", false),
     ("kube-system", "169.254.1.1:80", false), ("kube-system", "localhost:80", false),
   ])
-  func `leads to a host's process only on an administrator's word`(
+  func `the proxy reaches a host process only if an administrator allows it`(
     namespace: String, address: String, isAllowed: Bool
   ) {
     scenario.create(
@@ -100,7 +100,7 @@ import Testing
     #expect(origin == (isAllowed ? "http://\(address)" : nil))
   }
 
-  @Test func `sends a browser to the root with its slash`() {
+  @Test func `the proxy redirects a browser to the root with a trailing slash`() {
     let response = scenario.harness.send("GET", "\(root)/pods/web/proxy?a=b")
     #expect(response.code == 301)
     #expect(response.fields["location"]?.text == "\(root)/pods/web/proxy/?a=b")
@@ -116,18 +116,18 @@ import Testing
     ("services/web", #"no endpoints available for service "web""#),
     ("services/forged:http", #"no endpoints available for service "forged:http""#),
   ])
-  func `refuses what is no port of a pod`(name: String, message: String) {
+  func `the proxy rejects a target that is not a pod's port`(name: String, message: String) {
     #expect(
       scenario.harness.send("GET", "\(root)/\(name)/proxy/").json["message"]?.string == message)
   }
 
-  @Test func `is a right of its own`() {
+  @Test func `the proxy subresource requires its own permission`() {
     scenario.role("read", [["apiGroups": [""], "resources": ["pods"], "verbs": ["get"]]])
     scenario.bind("read", to: RBACScenario.user("alice"))
     #expect(scenario.code(.alice, "GET", "\(root)/pods/web/proxy/") == 403)
   }
 
-  @Test func `keeps credentials and the connection's fields from the pod`() throws {
+  @Test func `the proxy does not forward credentials or hop-by-hop headers`() throws {
     let fields: HeaderFields = [
       "authorization": "Basic c2VjcmV0", "impersonate-user": "kubernetes-admin",
       "impersonate-group": "system:masters", "connection": "x-hop", "x-hop": "1", "cookie": "a=1",
@@ -147,12 +147,12 @@ import Testing
       #"<script src="/a">1 <2</script><a href="/"#, #"<script src="/p/a">1 <2</script><a href="/p/"#
     ),
   ])
-  func `rewrites a page's links to the pod, and nothing else`(page: String, changed: String?) {
+  func `the proxy rewrites only a page's links to the pod`(page: String, changed: String?) {
     let links = ProxyLinks(prefix: "/p", origins: ["http://10.0.0.7:80"])
     #expect(Bytes(links.page(Array(page.utf8))).text == changed ?? page)
   }
 
-  @Test func `only ever adds its prefix to a page, however broken that is`() {
+  @Test func `rewriting only inserts the prefix, even in malformed HTML`() {
     let pieces = ["<", ">", "a", " ", "href", "=", "\"", "'", "/", "!--", "-->", "script", "é"]
     let links = ProxyLinks(prefix: "/#", origins: ["http://10.0.0.7:80"])
     var random = PRNG(seed: 1)
@@ -162,7 +162,7 @@ import Testing
     }
   }
 
-  @Test func `holds a page back for its links, unless it is too long`() throws {
+  @Test func `the proxy buffers a page to rewrite its links unless it is too large`() throws {
     let request = try proxied("pods/web/proxy/")
     let html: HeaderFields = ["content-type": "text/html; charset=utf-8"]
     var response = ProxiedResponse(to: request)
@@ -178,7 +178,7 @@ import Testing
   }
 
   @Test(arguments: ["/login", "http://10.244.0.7:80/login", "http://10.244.0.7/login"])
-  func `leads a redirect through itself`(location: String) throws {
+  func `the proxy rewrites a redirect to point through itself`(location: String) throws {
     var response = ProxiedResponse(to: try proxied("pods/web:80/proxy/"))
     let found = StatusCode(rawValue: 302)
     #expect(

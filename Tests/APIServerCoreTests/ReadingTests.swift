@@ -52,7 +52,7 @@ extension JSONValue {
 private let maps = "/api/v1/namespaces/w/configmaps"
 
 @Suite struct `Reads of one object` {
-  @Test func `carry the revision and keep the stored members`() {
+  @Test func `a get returns the stored fields with the resourceVersion`() {
     let harness = APIHarness(namespace: "w", maps: 2)
     let response = harness.send("GET", "\(maps)/m1")
     #expect(response.code == 200 && response.fields["content-type"] == "application/json")
@@ -65,7 +65,7 @@ private let maps = "/api/v1/namespaces/w/configmaps"
       response.body.text.hasPrefix("{\"kind\":\"ConfigMap\",\"apiVersion\":\"v1\",\"metadata\":"))
   }
 
-  @Test func `without a resourceVersion reflect every write, however late the view`() {
+  @Test func `a get without a resourceVersion reflects every write even if the view lags`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     harness.server.holdsDeliveries = true
     harness.put(map: 0, data: "2")
@@ -75,7 +75,7 @@ private let maps = "/api/v1/namespaces/w/configmaps"
   }
 
   /// One read is in flight at a time. It serves all requests that arrived before it started.
-  @Test func `without a resourceVersion share a read of the store`() {
+  @Test func `gets without a resourceVersion share one store read`() {
     let harness = APIHarness(namespace: "w", maps: 3)
     let server = harness.server
     let before = server.calls.count
@@ -92,7 +92,7 @@ private let maps = "/api/v1/namespaces/w/configmaps"
 
   /// The changes may arrive after the read response that reports their revision, in the same step.
   @Test(arguments: [false, true])
-  func `go by the view that a step ends with`(isChangeFirst: Bool) throws {
+  func `a get uses the view at the end of the step`(isChangeFirst: Bool) throws {
     let harness = APIHarness(namespace: "w", maps: 1)
     let server = harness.server
     server.holdsDeliveries = true
@@ -107,7 +107,7 @@ private let maps = "/api/v1/namespaces/w/configmaps"
     #expect(server.calls.count == before + 1)
   }
 
-  @Test func `of an object that another API server has deleted find it gone`() {
+  @Test func `a get returns 404 for an object that another API server deleted`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     harness.server.holdsDeliveries = true
     harness.store.delete("/registry/configmaps/w/m0")
@@ -116,7 +116,7 @@ private let maps = "/api/v1/namespaces/w/configmaps"
     #expect(harness.send("GET", "\(maps)/m0").code == 404)
   }
 
-  @Test func `wait for a revision that another API server has told`() {
+  @Test func `a get waits for a revision that another API server returned`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     harness.server.holdsDeliveries = true
     let revision = harness.put(map: 0, data: "2")
@@ -142,7 +142,9 @@ private let maps = "/api/v1/namespaces/w/configmaps"
       "{\"kind\":\"Table\",\"apiVersion\":\"meta.k8s.io/v1beta1\",\"metadata\":{"
     ),
   ])
-  func `are written as they are accepted`(accept: String, type: String, start: String) {
+  func `a get responds in the format that the client accepts`(
+    accept: String, type: String, start: String
+  ) {
     let harness = APIHarness(namespace: "w", maps: 1)
     let response = harness.send("GET", "\(maps)/m0", fields: ["accept": Bytes(accept)])
     #expect(response.fields["content-type"] == Bytes(type))
@@ -173,14 +175,15 @@ private let maps = "/api/v1/namespaces/w/configmaps"
         + "application/vnd.kubernetes.protobuf"
     ),
   ])
-  func `are refused in forms that there are not`(accept: String, target: String, message: String) {
+  func `a get in an unsupported format returns 406`(accept: String, target: String, message: String)
+  {
     let harness = APIHarness(namespace: "w", maps: 1)
     let response = harness.send("GET", target, fields: ["accept": Bytes(accept)])
     #expect(response.code == 406 && response.json["reason"] == "NotAcceptable")
     #expect(response.json["message"]?.string == message)
   }
 
-  @Test func `have line breaks for people`() {
+  @Test func `a get is indented for interactive clients`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     for response in [
       harness.send("GET", "\(maps)/m0?pretty=true"),
@@ -190,7 +193,7 @@ private let maps = "/api/v1/namespaces/w/configmaps"
     }
   }
 
-  @Test func `show a scale as an object and as a table`() {
+  @Test func `a Scale is served as an object and as a table`() {
     let harness = APIHarness(namespace: "w", maps: 0)
     let value: JSONValue = [
       "apiVersion": "apps/v1", "kind": "Deployment",
@@ -222,7 +225,7 @@ extension Bytes {
 }
 
 @Suite struct `Lists` {
-  @Test func `tell all, at the revision of the view`() {
+  @Test func `a list returns all objects at the revision of the view`() {
     let harness = APIHarness(namespace: "w", maps: 3)
     let list = harness.send("GET", maps).json
     #expect(list["kind"] == "ConfigMapList" && list["apiVersion"] == "v1")
@@ -235,7 +238,7 @@ extension Bytes {
     #expect(harness.send("GET", "/api/v1/namespaces/none/configmaps").json["items"] == [])
   }
 
-  @Test func `reflect a write that another API server acknowledged`() {
+  @Test func `a list reflects a write that another API server acknowledged`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     harness.server.holdsDeliveries = true
     harness.put(map: 7)
@@ -254,13 +257,13 @@ extension Bytes {
     ("fieldSelector=metadata.name!%3Dm2&labelSelector=color%3Dred", ["m0"]),
     ("fieldSelector=metadata.name%3Dnone", []), ("fieldSelector=metadata.namespace%3Dx", []),
   ])
-  func `are of what selectors select`(query: String, names: [String]) {
+  func `a list returns only the objects that its selectors match`(query: String, names: [String]) {
     let harness = APIHarness(namespace: "w", maps: 4)
     #expect(harness.send("GET", "\(maps)?\(query)").json.names == names)
     #expect(harness.send("GET", "/api/v1/configmaps?\(query)").json.names == names)
   }
 
-  @Test func `go on in chunks at one revision`() {
+  @Test func `all pages of a list are at one revision`() {
     let harness = APIHarness(namespace: "w", maps: 5)
     let first = harness.send("GET", "\(maps)?limit=2").json
     let revision = harness.store.revision
@@ -280,7 +283,7 @@ extension Bytes {
     #expect(last["metadata"]?["remainingItemCount"] == nil)
   }
 
-  @Test func `in chunks over all namespaces and with selectors tell each once`() {
+  @Test func `a paginated list across namespaces with selectors returns each object once`() {
     let harness = APIHarness(namespace: "w", maps: 7)
     for number in 0..<6 { harness.put(map: number, in: "x") }
     var names: [String] = []
@@ -299,7 +302,7 @@ extension Bytes {
     #expect(names == ["w/m0", "w/m2", "w/m4", "w/m6", "x/m0", "x/m2", "x/m4"])
   }
 
-  @Test func `say how to go on when a chunk's revision is gone`() {
+  @Test func `a compacted page returns a token with which to continue`() {
     let harness = APIHarness(namespace: "w", maps: 4)
     let first = harness.send("GET", "\(maps)?limit=2").json
     harness.put(map: 8)
@@ -321,7 +324,7 @@ extension Bytes {
     #expect(rest.names == ["m2", "m3", "m8"])
   }
 
-  @Test func `of an exact revision come from the store`() {
+  @Test func `a list at an exact revision is read from the store`() {
     let harness = APIHarness(namespace: "w", maps: 3)
     let revision = harness.store.revision
     _ = harness.delete(map: 0)
@@ -336,7 +339,7 @@ extension Bytes {
     #expect(gone.json["message"] == "The resourceVersion for the provided list is too old.")
   }
 
-  @Test func `of a revision to come wait three seconds`() {
+  @Test func `a list at a future revision waits up to three seconds`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     let revision = harness.store.revision
     let never = harness.begin("GET", "\(maps)?resourceVersion=99999999")
@@ -403,7 +406,7 @@ extension Bytes {
       "resourceVersion: Invalid value: \"x\": strconv.ParseUint: parsing \"x\": invalid syntax"
     ),
   ])
-  func `refuse what a query says wrong`(
+  func `an invalid list query is rejected`(
     query: String, code: Int, reason: String, message: String
   ) {
     let harness = APIHarness(namespace: "w", maps: 1)
@@ -412,12 +415,12 @@ extension Bytes {
     #expect(response.json["message"]?.string == message)
   }
 
-  @Test func `take bookmarks for granted where there is no watch`() {
+  @Test func `a list ignores allowWatchBookmarks`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     #expect(harness.send("GET", "\(maps)?allowWatchBookmarks=true").code == 200)
   }
 
-  @Test func `are tables for kubectl`() {
+  @Test func `a list is served as a table for kubectl`() {
     let harness = APIHarness(namespace: "w", maps: 2)
     let table = harness.send("GET", "\(maps)?limit=500", fields: ["accept": .table]).json
     #expect(table["kind"] == "Table" && table["apiVersion"] == "meta.k8s.io/v1")
@@ -436,7 +439,9 @@ extension Bytes {
   }
 
   @Test(arguments: [("Object", true, true), ("Metadata", true, false), ("None", false, false)])
-  func `hold in their rows what is asked for`(include: String, hasObject: Bool, hasData: Bool) {
+  func `table rows contain the object data that includeObject requests`(
+    include: String, hasObject: Bool, hasData: Bool
+  ) {
     let harness = APIHarness(namespace: "w", maps: 1)
     let row = harness.send(
       "GET", "\(maps)?includeObject=\(include)", fields: ["accept": .table]
@@ -445,7 +450,7 @@ extension Bytes {
     #expect((row?["object"]?["data"] != nil) == hasData)
   }
 
-  @Test func `in every layout say the same`() throws {
+  @Test func `a list has the same content in every format`() throws {
     let harness = APIHarness(namespace: "w", maps: 3)
     let plain = harness.send("GET", maps).json
     #expect(harness.send("GET", "\(maps)?pretty=1").json == plain)
@@ -457,7 +462,7 @@ extension Bytes {
     #expect(try YAMLDocument.documents(in: none.body).map(\.value) == [nothing])
   }
 
-  @Test func `of many objects come in slices and wait for a slow client`() {
+  @Test func `a large list is sent in slices and waits for a slow client`() {
     let harness = APIHarness(namespace: "w", maps: 300)
     let list = harness.begin("GET", maps)
     #expect(harness.server.heads[list]?.code == 200)
@@ -466,7 +471,7 @@ extension Bytes {
     #expect((harness.server.bodies[list]?.count ?? 0) >= 3)
   }
 
-  @Test func `of many objects are cut off where nobody reads them`() {
+  @Test func `a large list is aborted if its client stops reading`() {
     let harness = APIHarness(namespace: "w", maps: 300)
     let list = harness.server.beginUnread(.get("\(maps)?resourceVersion=0"))
     let slow = harness.server.beginUnread(.get("\(maps)?resourceVersion=0"))

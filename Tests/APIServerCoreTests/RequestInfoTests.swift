@@ -3,7 +3,7 @@ import Testing
 @testable import APIServerCore
 
 @Suite struct `A request's info` {
-  @Test func `a path below a namespace names it`() throws {
+  @Test func `a path below a namespace sets the request's namespace`() throws {
     let info = try #require(
       RequestInfo(method: "GET", target: "/apis/apps/v1/namespaces/w/deployments/web/scale"))
     let resource = try #require(info.resource)
@@ -12,7 +12,7 @@ import Testing
     #expect(resource.qualifiedPlural == "deployments/scale")
   }
 
-  @Test func `a namespace's own subresources are no collections in it`() throws {
+  @Test func `a Namespace's subresources are not treated as resources in it`() throws {
     let info = try #require(RequestInfo(method: "PUT", target: "/api/v1/namespaces/w/finalize"))
     #expect(info.resource?.plural == "namespaces" && info.resource?.name == "w")
     #expect(info.resource?.subresource == "finalize" && info.resource?.namespace == "")
@@ -46,7 +46,7 @@ import Testing
     ("/apis/apps/v1/watch/namespaces/w/deployments/d", "w", "d", "deployments"),
     ("/apis/apps/v1/watch/deployments", "", "", "deployments"),
   ])
-  func `the old paths of watches watch`(
+  func `the legacy watch paths have the verb watch`(
     path: String, namespace: String, name: String, plural: String
   ) throws {
     let info = try #require(RequestInfo(method: "GET", target: path))
@@ -57,7 +57,7 @@ import Testing
   }
 
   @Test(arguments: ["pods", "", "/api/v1/pods/%zz", "/api/v1/pods?x=%ff"])
-  func `a target that cannot be read is none`(target: String) {
+  func `an invalid target is rejected`(target: String) {
     #expect(RequestInfo(method: "GET", target: target) == nil)
   }
 }

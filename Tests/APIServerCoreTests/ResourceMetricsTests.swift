@@ -50,7 +50,7 @@ import Testing
     }
   }
 
-  @Test func `come from the ready nodes concerned, each for its own pods`() {
+  @Test func `metrics come from the relevant ready nodes, each only for its own pods`() {
     #expect(names("/nodes") == ["n1"])
     #expect(names("/pods") == ["p1"])
     #expect(harness.queriedAgents == ["n1", "n2"])
@@ -58,7 +58,7 @@ import Testing
     #expect(harness.queriedAgents == ["n2"])
   }
 
-  @Test func `are told in JSON and in protobuf`() {
+  @Test func `metrics are served as JSON and as protobuf`() {
     let pod = harness.send("GET", root + "/namespaces/w/pods/p1").json
     #expect(pod["kind"] == "PodMetrics" && pod["window"] == "10s")
     #expect(pod["containers"] == [["name": "main", "usage": ["cpu": "250m", "memory": "64Mi"]]])

@@ -7,10 +7,10 @@ import Testing
 @testable import APIServerCore
 
 /// Tests the paths that do not serve stored objects, against kube-apiserver 1.33's behavior.
-@Suite struct `Older and smaller paths` {
+@Suite struct `Legacy and auxiliary paths` {
   // MARK: - Legacy watch paths
 
-  @Test func `a watch by its path tells what one by its query tells`() {
+  @Test func `a legacy watch path sends the same events as a watch query`() {
     let harness = APIHarness()
     for name in ["w", "v"] {
       harness.send(
@@ -39,7 +39,7 @@ import Testing
     #expect(names(one) == ["ADDED w/b"])
   }
 
-  @Test func `a watch of one by its path takes no selector of another`() {
+  @Test func `a legacy watch of one object rejects a selector for another name`() {
     let harness = APIHarness()
     let path = "/api/v1/watch/namespaces/default"
     let response = harness.send("GET", path + "?fieldSelector=metadata.name%3Dother")
@@ -59,7 +59,7 @@ import Testing
     return harness
   }
 
-  @Test func `components are well while they stand for election`() {
+  @Test func `components are healthy while they are election candidates`() {
     let harness = components()
     let list = harness.send("GET", "/api/v1/componentstatuses")
     #expect(list.json["kind"] == "ComponentStatusList" && list.json["metadata"] == [:])
@@ -88,7 +88,7 @@ import Testing
     ]
   }
 
-  @Test func `components show as a table`() {
+  @Test func `component statuses are served as a table`() {
     let table = components().send(
       "GET", "/api/v1/componentstatuses",
       fields: ["accept": "application/json;as=Table;v=v1;g=meta.k8s.io"]
@@ -106,14 +106,14 @@ import Testing
         ])
   }
 
-  @Test func `a component that there is not is named by its singular`() {
+  @Test func `the error for an unknown component uses the singular resource name`() {
     let response = components().send("GET", "/api/v1/componentstatuses/nope")
     #expect(response.code == 404)
     #expect(response.json["message"] == "componentstatus \"nope\" not found")
     #expect(response.json["details"] == ["name": "nope", "kind": "componentstatus"])
   }
 
-  @Test func `a store that does not answer is not well`() {
+  @Test func `an unresponsive store is reported as unhealthy`() {
     let harness = APIHarness()
     harness.server.holds = { _ in true }
     let requestID = harness.begin("GET", "/api/v1/componentstatuses")
@@ -125,7 +125,7 @@ import Testing
 
   // MARK: - The token issuer
 
-  @Test func `who signs tokens is told, and with which keys`() {
+  @Test func `the token issuer and its keys are served`() {
     var settings = APISettings()
     settings.tokenKeys = #"{"keys":[]}"#
     let harness = APIHarness(settings: settings)
@@ -159,7 +159,7 @@ import Testing
     "spec": ["resourceAttributes": ["verb": "get", "resource": "pods"]],
   ]
 
-  @Test func `a review has no table`() {
+  @Test func `a review cannot be served as a table`() {
     let harness = APIHarness()
     let path = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
     let table = "application/json;as=Table;v=v1;g=meta.k8s.io"
@@ -176,7 +176,7 @@ import Testing
   }
 
   @Test(arguments: ["bindings", "pods/p/binding", "pods/p/eviction"])
-  func `nor has what is never kept, and then nothing is done`(path: String) {
+  func `an action that requests a table is rejected before it is performed`(path: String) {
     let harness = APIHarness(namespace: "w", maps: 0)
     let rejected = harness.send(
       "POST", "/api/v1/namespaces/w/\(path)",
@@ -188,7 +188,7 @@ import Testing
     "/api/v1/endpoints", "/api/v1/namespaces/w/endpoints", "/api/v1/namespaces/w/endpoints/none",
     "/api/v1/endpoints?watch=true", "/api/v1/watch/endpoints",
   ])
-  func `a deprecated kind is warned of on reads`(path: String) {
+  func `reading a deprecated kind returns a warning`(path: String) {
     let harness = APIHarness()
     let id = harness.begin("GET", path)
     let fields = (harness.server.responses[id] ?? harness.server.heads[id])?.fields

@@ -7,7 +7,7 @@ import Testing
 
 /// The text is from Kubernetes' own tests (pkg/api/service/warnings_test.go, since 1.36).
 @Suite struct `Warnings about Services` {
-  @Test func `call external addresses deprecated`() {
+  @Test func `externalIPs gets a deprecation warning`() {
     func warnings(_ addresses: JSONValue) -> [String] {
       var service = JSONObject()
       service["spec"] = ["externalIPs": addresses]

@@ -9,7 +9,7 @@ import Testing
 
 /// Tests which labels, annotations, finalizers and owners a status update can change, as in
 /// kube-apiserver 1.33 (pkg/registry, PrepareForUpdate of each status strategy).
-@Suite struct `Metadata with a status` {
+@Suite struct `Metadata in status updates` {
   private static let owner: JSONValue = [
     "apiVersion": "v1", "kind": "ConfigMap", "name": "o", "uid": "u",
   ]
@@ -43,7 +43,7 @@ import Testing
   ]
 
   @Test(arguments: writeMethods)
-  func `a status brings its metadata on every road`(writeMethod: String) throws {
+  func `a status update can change metadata with every write method`(writeMethod: String) throws {
     let harness = harness()
     let path = "/apis/apps/v1/namespaces/v/daemonsets"
     let created = harness.send(
@@ -93,7 +93,7 @@ import Testing
     return members.members.allSatisfy { value?[$0.name] == $0.value }
   }
 
-  @Test func `a deployment keeps its labels, and takes the rest`() throws {
+  @Test func `a Deployment's status update changes its metadata except for labels`() throws {
     let harness = harness()
     let path = "/apis/apps/v1/namespaces/v/deployments"
     harness.send("POST", path, body: ["metadata": ["name": "d"], "spec": Self.workload])
@@ -105,7 +105,7 @@ import Testing
     #expect(meta?["finalizers"] == ["e.example/f"] && meta?["ownerReferences"] == [Self.owner])
   }
 
-  @Test func `a pod keeps its owners, and takes the rest`() throws {
+  @Test func `a pod's status update changes its metadata except for owners`() throws {
     let harness = harness()
     let path = "/api/v1/namespaces/v/pods"
     harness.send(
@@ -119,7 +119,7 @@ import Testing
     #expect(meta?["finalizers"] == ["e.example/f"] && meta?["annotations"] == ["a": "1"])
   }
 
-  @Test func `some kinds take nothing but the status`() throws {
+  @Test func `for some kinds a status update changes no metadata`() throws {
     let harness = harness()
     let path = "/apis/networking.k8s.io/v1/servicecidrs"
     harness.send(
@@ -133,7 +133,7 @@ import Testing
     }
   }
 
-  @Test func `who approves a certificate may annotate it`() throws {
+  @Test func `a certificate approval can also add annotations`() throws {
     let harness = harness()
     let path = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
     let request = "-----BEGIN CERTIFICATE REQUEST-----\nMAA=\n-----END CERTIFICATE REQUEST-----\n"
@@ -154,7 +154,7 @@ import Testing
     #expect(harness.send("GET", "\(path)/c").json["metadata"]?["annotations"] == ["by": "me"])
   }
 
-  @Test func `an object whose last finalizer goes with its status goes`() throws {
+  @Test func `a status update that removes the last finalizer deletes the object`() throws {
     let harness = harness()
     let path = "/apis/apps/v1/namespaces/v/daemonsets"
     harness.send(

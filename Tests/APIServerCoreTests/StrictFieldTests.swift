@@ -99,7 +99,7 @@ import Testing
     }
   }
 
-  @Test func `a body in JSON is told of in its own order`() {
+  @Test func `errors in a JSON body are reported in document order`() {
     let harness = harness()
     let strict = send(
       harness, "POST", "\(Self.path)?fieldValidation=Strict", "application/json", Self.json)
@@ -112,7 +112,7 @@ import Testing
     #expect(Self.warnings(warned) == Self.jsonErrors)
   }
 
-  @Test func `a body in YAML is told of by lines, then by names`() {
+  @Test func `errors in a YAML body are reported by line and then by name`() {
     let harness = harness()
     let type = "application/yaml"
     let strict = send(harness, "POST", "\(Self.path)?fieldValidation=Strict", type, Self.yaml)
@@ -148,7 +148,7 @@ import Testing
     """
 
   @Test(arguments: ["merge-patch+json", "strategic-merge-patch+json", "json-patch+json"])
-  func `a patch is told of before what it makes`(type: String) {
+  func `errors in a patch are reported before errors in its result`(type: String) {
     let harness = harness(hasDeployment: true)
     let isList = type == "json-patch+json"
     let errors =
@@ -188,7 +188,7 @@ import Testing
     }
     """
 
-  @Test func `of an applied field that comes twice the last one counts`() {
+  @Test func `the last value of a duplicate field in an apply is used`() {
     let harness = harness()
     let type = "application/apply-patch+yaml"
     let path = "\(Self.path)/a?fieldManager=m"
@@ -204,7 +204,7 @@ import Testing
   }
 
   // encoding/json: unquote replaces each invalid byte, and each half of a surrogate pair.
-  @Test func `text that is broken is read as Go reads it`() {
+  @Test func `invalid UTF-8 and lone surrogates are decoded as in Go`() {
     let harness = harness()
     let path = "/api/v1/namespaces/v/configmaps"
     let start = Array(#"{"metadata":{"name":"m"},"data":{"a":"x"#.utf8)

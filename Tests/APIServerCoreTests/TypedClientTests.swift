@@ -26,14 +26,14 @@ import Testing
   }
 
   @Test(arguments: inputs)
-  func `find in every new object what its type requires`(input: RecordedInput) throws {
+  func `every new object has the fields that its type requires`(input: RecordedInput) throws {
     var cluster = RecordedCluster()
     let response = try cluster.response(to: input)
     #expect(missing(response.json.object ?? JSONObject()) == [])
   }
 
   /// A client may write a minimal status, but each condition must still have its required fields.
-  @Test func `find in every status what its type requires`() throws {
+  @Test func `every status has the fields that its type requires`() throws {
     let cluster = RecordedCluster()
     let spec: JSONValue = ["containers": [["name": "c", "image": "i"]]]
     let cases: [(path: String, body: JSONValue, status: JSONValue)] = [

@@ -14,7 +14,7 @@ import Testing
   }
 
   /// kubectl 1.32 and older use autoscaling/v1.
-  @Test func `an autoscaler of version 1 is one of version 2`() {
+  @Test func `an autoscaling/v1 autoscaler is converted to and from v2`() {
     let harness = harness()
     let path = "/namespaces/v/horizontalpodautoscalers"
     let created = harness.send(
@@ -48,7 +48,7 @@ import Testing
     #expect(changed.code == 200 && changed.json["spec"]?["maxReplicas"] == 7)
   }
 
-  @Test func `an event is told for an hour after it was told last`() throws {
+  @Test func `an event expires one hour after its last update`() throws {
     let harness = harness()
     let created = harness.send(
       "POST", "/api/v1/namespaces/v/events",

@@ -16,7 +16,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
 }
 
 @Suite struct `Watches` {
-  @Test func `tell changes after a revision, each with its own`() {
+  @Test func `a watch sends each change after a revision with its own resourceVersion`() {
     let harness = APIHarness(namespace: "w", maps: 2)
     let start = harness.store.revision
     let watch = harness.begin("GET", "\(maps)?watch=true&resourceVersion=\(start)")
@@ -36,7 +36,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     #expect(frames[0]["object"]?["kind"] == "ConfigMap")
   }
 
-  @Test func `without a revision begin with all there is`() {
+  @Test func `a watch without a revision starts with all existing objects`() {
     let harness = APIHarness(namespace: "w", maps: 2)
     for query in ["watch=true", "watch=true&resourceVersion=0"] {
       let watch = harness.begin("GET", "\(maps)?\(query)")
@@ -47,7 +47,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     }
   }
 
-  @Test func `mark the end of what there was at first`() {
+  @Test func `a bookmark marks the end of the initial events`() {
     let harness = APIHarness(namespace: "w", maps: 2)
     let watch = harness.begin(
       "GET",
@@ -67,7 +67,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
       ])
   }
 
-  @Test func `of a selector tell what comes and goes as it selects`() {
+  @Test func `a watch reports objects as added or deleted as its selector matches them`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     let start = harness.store.revision
     let watch = harness.begin(
@@ -86,7 +86,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     #expect(frames[0]["object"]?["metadata"]?["labels"]?["color"] == "red")
   }
 
-  @Test func `of one name tell of that one`() {
+  @Test func `a watch for one name sends only that object's events`() {
     let harness = APIHarness(namespace: "w", maps: 2)
     let watch = harness.begin(
       "GET", "\(maps)?fieldSelector=metadata.name%3Dm1&resourceVersion=0&watch=true")
@@ -97,7 +97,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     #expect(harness.frames(of: watch).count == 2)
   }
 
-  @Test func `are tables whose columns are told once`() {
+  @Test func `a table watch sends its columns only once`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     let start = harness.store.revision
     let watch = harness.begin(
@@ -112,7 +112,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     #expect(tables[1].resourceVersion == "\(harness.store.revision)")
   }
 
-  @Test func `of metadata hold no more`() {
+  @Test func `a metadata watch sends only metadata`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     let watch = harness.begin(
       "GET", "\(maps)?watch=true",
@@ -122,7 +122,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     #expect(object?["metadata"]?["labels"]?["color"] == "red")
   }
 
-  @Test func `that ask for too old a revision are told so`() {
+  @Test func `a watch from a revision that is too old gets a 410`() {
     let harness = APIHarness(namespace: "w", maps: 3)
     let watch = harness.begin("GET", "\(maps)?watch=true&resourceVersion=1")
     let late = harness.startServer()
@@ -147,7 +147,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     #expect(later.ended.contains(refused))
   }
 
-  @Test func `end where a server lost its place in history, and begin with a list`() {
+  @Test func `a watch ends when its server must relist after a compaction`() {
     let harness = APIHarness(namespace: "w", maps: 2)
     let start = harness.store.revision
     let watch = harness.begin("GET", "\(maps)?watch=true&resourceVersion=\(start)")
@@ -173,7 +173,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
   }
 
   /// Stores compact continuously. A starting server loads at least half of the remaining history.
-  @Test func `go on at a server that began behind a compaction`() {
+  @Test func `a watch resumes on a server that started after a compaction`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     for number in 0..<400 { harness.put(map: 0, data: "\(number)") }
     let newest = harness.store.revision
@@ -194,7 +194,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     #expect(summaries(late.frames(of: watch)).last == "MODIFIED m0 \(newest + 1)")
   }
 
-  @Test func `end in time, after a bookmark`() {
+  @Test func `a watch ends at its timeout, after a bookmark`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     let start = harness.store.revision
     let watch = harness.begin(
@@ -215,7 +215,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     #expect(harness.server.core.watchCount == 0)
   }
 
-  @Test func `without a time end within the hour`() {
+  @Test func `a watch without a timeout ends within an hour`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     let watch = harness.begin("GET", "\(maps)?watch=true")
     harness.advance(.seconds(1799))
@@ -224,14 +224,14 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     #expect(harness.server.ended.contains(watch))
   }
 
-  @Test func `end when the API server stops`() {
+  @Test func `a watch ends when the API server stops`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     let watch = harness.begin("GET", "\(maps)?watch=true")
     harness.server.inject(.stop)
     #expect(harness.server.ended.contains(watch) && harness.server.hasStopped)
   }
 
-  @Test func `that are congested are told later what they missed`() {
+  @Test func `a congested watch later receives the events that it missed`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     let start = harness.store.revision
     let target = "\(maps)?watch=true&resourceVersion=\(start)"
@@ -248,7 +248,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     #expect(summaries(harness.frames(of: slow)) == summaries(harness.frames(of: quick)))
   }
 
-  @Test func `that take nothing for half a minute are cut off`() {
+  @Test func `a watch that reads nothing for 30 seconds is aborted`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     let start = harness.store.revision
     let target = "\(maps)?watch=true&resourceVersion=\(start)"
@@ -273,7 +273,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     #expect(harness.server.aborted == [stalled])
   }
 
-  @Test func `that end while they are congested are not cut off after it`() {
+  @Test func `a watch that ends while congested is not aborted afterwards`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     let short = harness.begin("GET", "\(maps)?watch=true&timeoutSeconds=10")
     harness.server.inject(.congested(short))
@@ -281,7 +281,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     #expect(harness.server.ended.contains(short) && harness.server.aborted.isEmpty)
   }
 
-  @Test func `that fall out of the window are told so`() {
+  @Test func `a watch that falls out of the window gets a 410`() {
     let harness = APIHarness()
     let server = harness.startServer { $0.cacheLimits.changesMax = 10 }
     harness.put(map: 0)
@@ -296,7 +296,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     #expect(server.ended.contains(slow))
   }
 
-  @Test func `go on at another API server from where the first one ended`() {
+  @Test func `a watch resumes on another API server from its last revision`() {
     let harness = APIHarness(namespace: "w", maps: 3)
     let start = harness.store.revision
     let watch = harness.begin("GET", "\(maps)?watch=true&resourceVersion=\(start)")
@@ -311,7 +311,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     #expect(summaries(successor.frames(of: next)) == ["ADDED m4 \(second)", "DELETED m0 \(third)"])
   }
 
-  @Test func `that came before a server had its list go on from the past, too`() {
+  @Test func `a watch that arrives before the initial list also resumes from past changes`() {
     let harness = APIHarness(namespace: "w", maps: 3)
     let start = harness.store.revision
     let changed = harness.put(map: 0, data: "2")
@@ -326,7 +326,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
 
   /// A server with many objects is available quickly. Only watches from an earlier revision must
   /// wait.
-  @Test func `wait for the past at a server that answers all else already`() {
+  @Test func `a watch waits for past changes while the server serves other requests`() {
     let harness = APIHarness(namespace: "w", maps: 3)
     let start = harness.store.revision
     let changed = harness.put(map: 0, data: "2")
@@ -348,7 +348,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     #expect(successor.heads[gone] == nil)
   }
 
-  @Test func `of events in either version tell the same event`() {
+  @Test func `watches of both Event versions report the same event`() {
     let harness = APIHarness(namespace: "w", maps: 0)
     let value: JSONValue = [
       "apiVersion": "v1", "kind": "Event", "metadata": ["name": "e", "namespace": "w", "uid": "u"],

@@ -7,7 +7,7 @@ import Testing
 @testable import APIServerCore
 
 /// Sends valid and invalid writes with random mutations.
-@Suite struct `Writes that make no sense` {
+@Suite struct `Fuzzing writes` {
   private static let collections = [
     "/api/v1/namespaces/v/pods", "/api/v1/namespaces/v/configmaps", "/api/v1/namespaces/v/services",
     "/apis/apps/v1/namespaces/v/deployments", "/api/v1/namespaces", "/api/v1/nodes",
@@ -90,7 +90,7 @@ import Testing
 
   /// Debug builds are slow, so CI runs more seeds in release.
   @Test(arguments: 1...8)
-  func `are answered, and never write what is not valid`(seed: Int) {
+  func `every write gets a response and no invalid object is stored`(seed: Int) {
     var random = PRNG(seed: UInt64(seed))
     let harness = APIHarness()
     harness.send("POST", "/api/v1/namespaces", body: ["metadata": ["name": "v"]]).expect(201)

@@ -6,7 +6,7 @@ import Testing
 @testable import APIServerCore
 
 /// The expected codes, reasons and messages are those of kube-apiserver 1.33.13.
-@Suite struct `Writes of whole objects` {
+@Suite struct `Creates and updates of objects` {
   private let maps = "/api/v1/namespaces/v/configmaps"
   private let map: JSONValue = [
     "apiVersion": "v1", "kind": "ConfigMap", "metadata": ["name": "cf"], "data": ["a": "1"],
@@ -21,7 +21,7 @@ import Testing
     return harness
   }
 
-  @Test func `a created object has what the system gives`() {
+  @Test func `a created object has its system-generated metadata`() {
     let harness = harness()
     let created = harness.send("POST", maps, body: map)
     #expect(created.code == 201)
@@ -32,7 +32,7 @@ import Testing
     #expect(harness.send("GET", "\(maps)/cf").json == created.json)
   }
 
-  @Test func `a name is taken once`() {
+  @Test func `creating a duplicate name returns 409`() {
     let harness = harness()
     harness.send("POST", maps, body: map)
     let again = harness.send("POST", maps, body: map)
@@ -45,7 +45,7 @@ import Testing
       ])
   }
 
-  @Test func `a name is drawn where one is asked for`() throws {
+  @Test func `generateName produces a random name`() throws {
     let harness = harness()
     let created = harness.send("POST", maps, body: map.with("metadata", ["generateName": "c-"]))
     let name = try #require(created.json["metadata"]?["name"]?.string)
@@ -55,7 +55,7 @@ import Testing
     #expect(nameless.json["details"]?["causes"]?[0]?["field"] == "metadata.name")
   }
 
-  @Test func `a new object has no resourceVersion, but on trial`() {
+  @Test func `a create with a resourceVersion is rejected unless it is a dry run`() {
     let harness = harness()
     let body = map.with("metadata.resourceVersion", "7")
     let rejected = harness.send("POST", maps, body: body)
@@ -66,7 +66,7 @@ import Testing
     #expect(harness.send("POST", "\(maps)?dryRun=All", body: body).code == 201)
   }
 
-  @Test func `a trial writes nothing and answers as if`() {
+  @Test func `a dry run writes nothing and responds as if it had`() {
     let harness = harness()
     let before = harness.store.revision
     let dryRun = harness.send("POST", "\(maps)?dryRun=All", body: map)
@@ -85,7 +85,7 @@ import Testing
     #expect(harness.store.revision == now)
   }
 
-  @Test func `an update replaces the state it has read`() {
+  @Test func `an update replaces the version that it has read`() {
     let harness = harness()
     let created = harness.send("POST", maps, body: map).json
     let changed = harness.send("PUT", "\(maps)/cf", body: created.with("data", ["a": "2"]))
@@ -111,7 +111,7 @@ import Testing
     #expect(harness.store.revision == revision)
   }
 
-  @Test func `an update is of the object that the path names`() {
+  @Test func `an update must name the same object as the path`() {
     let harness = harness()
     harness.send("POST", maps, body: map)
     let renamed = harness.send("PUT", "\(maps)/cf", body: map.with("metadata.name", "zz"))
@@ -141,7 +141,7 @@ import Testing
         """)
   }
 
-  @Test func `a lease is created by a PUT, and updated only from a known state`() {
+  @Test func `a PUT creates a Lease but updates it only with a resourceVersion`() {
     let harness = harness()
     let leases = "/apis/coordination.k8s.io/v1/namespaces/v/leases"
     let lease: JSONValue = ["metadata": ["name": "l"], "spec": ["holderIdentity": "me"]]
@@ -172,7 +172,9 @@ import Testing
     ("POST", "/api/v1/namespaces/v/nothings", 404), ("POST", "/api/v9/namespaces", 404),
     ("PUT", "/api/v1/namespaces/v/configmaps/cf/nothing", 404),
   ])
-  func `a method that a path does not take is told`(method: String, path: String, code: Int) {
+  func `an unsupported method or an unknown path is rejected`(
+    method: String, path: String, code: Int
+  ) {
     let response = harness().send(method, path, body: map)
     #expect(response.code == code)
     #expect(response.json["reason"] == (code == 405 ? "MethodNotAllowed" : "NotFound"))
@@ -183,7 +185,7 @@ import Testing
           : "the server could not find the requested resource"))
   }
 
-  @Test func `nothing new comes into a namespace that is absent or leaving`() {
+  @Test func `nothing can be created in a missing or terminating namespace`() {
     let harness = harness()
     let absent = harness.send("POST", "/api/v1/namespaces/none/configmaps", body: map)
     #expect(absent.code == 404)
@@ -209,7 +211,7 @@ import Testing
   }
 
   /// The signed certificate would authenticate the user that the request names.
-  @Test func `what asks for a certificate says who asks, whatever its writer says`() {
+  @Test func `a CertificateSigningRequest records its requester regardless of its body`() {
     let harness = APIHarness()
     let path = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
     let spec: JSONValue = [

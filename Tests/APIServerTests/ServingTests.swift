@@ -46,7 +46,7 @@ import Transport
     return outcome ?? .failure(.timedOut)
   }
 
-  @Test func `an administrator sees that it lives and is not ready`() throws {
+  @Test func `an administrator sees that the server is live but not ready`() throws {
     let live = try get("/livez", as: certificates.administrator).get()
     #expect(live.status == .ok && live.body == "ok")
     #expect(!server.isReady)
@@ -69,7 +69,7 @@ import Transport
     #expect(lines.contains { $0.hasPrefix("process_resident_memory_bytes ") })
   }
 
-  @Test func `a certificate of another authority is refused in the handshake`() throws {
+  @Test func `a certificate from another CA is rejected in the handshake`() throws {
     let other = try ServingCertificates()
     let outcome = try get("/livez", as: other.administrator)
     guard case .failure = outcome else {
@@ -79,7 +79,7 @@ import Transport
   }
 
   @Test(arguments: [(3 << 20) + 1, 14_000_000])
-  func `a body of more than 3 MiB is answered with 413`(_ count: Int) throws {
+  func `a body larger than 3 MiB is rejected with 413`(_ count: Int) throws {
     let body = Bytes([UInt8](repeating: UInt8(ascii: "x"), count: count))
     let response = try get(
       "/api/v1/namespaces/default/pods", as: certificates.administrator, method: "POST", body: body
@@ -89,7 +89,7 @@ import Transport
     #expect(response.body.text.contains("Request entity too large: limit is 3145728"))
   }
 
-  @Test func `it stops although requests wait for the store`() throws {
+  @Test func `the server stops even while requests wait for the store`() throws {
     var result: Result<HTTPResponse, HTTPClientError>?
     let tls = try TLSContext(
       .client(

@@ -4,7 +4,7 @@ import Testing
 
 @testable import APIServerCore
 
-@Suite final class `A survey of the agents` {
+@Suite final class `Collecting usage from node agents` {
   private var collector = UsageCollector()
   private var fetches: [String] = []
   /// The nodes in each response.
@@ -38,7 +38,7 @@ import Testing
       nodes.map { AgentRequest(node: $0, address: "", port: 1, method: "GET", target: "") })
   }
 
-  @Test func `asks each once for all who wait, and comes to rest`() {
+  @Test func `each agent is queried once for all waiting requests, and the collector goes idle`() {
     step(at: 0, request(1, ["a", "b"]), request(2, ["a"]), request(3, []))
     #expect(fetches == ["a", "b"] && responses == [RequestID(3): []])
     step(at: 0, .fetched(node: "a", Self.measured), request(4, ["a"]))
@@ -51,7 +51,7 @@ import Testing
     #expect(wakeAt == nil && disconnected == ["a", "b"])
   }
 
-  @Test func `waits for a silent one only once, and takes it back when it answers`() {
+  @Test func `an unresponsive agent is awaited only once and used again when it responds`() {
     step(at: 0, request(1, ["a"]))
     step(at: 2, request(4, ["a"]))
     #expect(fetches.isEmpty && responses == [RequestID(1): [], RequestID(4): []])
@@ -62,7 +62,7 @@ import Testing
     #expect(responses == [RequestID(3): ["a"]])
   }
 
-  @Test func `tells a slow one by its last answer`() {
+  @Test func `a slow agent's previous result is used`() {
     step(at: 0, request(1, ["a"]))
     step(at: 2, .tick)
     step(at: 4, .fetched(node: "a", Self.measured))
@@ -71,7 +71,7 @@ import Testing
     #expect(responses == [RequestID(2): ["a"]])
   }
 
-  @Test func `asks 32 at once, and answers after five seconds with what it has`() {
+  @Test func `at most 32 agents are queried at a time, with partial results after five seconds`() {
     step(at: 0, request(1, (0..<1000).map { "n\($0)" }))
     #expect(fetches.count == 32 && wakeAt == Instant(nanoseconds: 2_000_000_000))
     for second in 1...4 {

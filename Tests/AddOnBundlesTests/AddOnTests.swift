@@ -16,20 +16,20 @@ import Testing
     return try EnablingPlan(addOn, bundle: bundle, record: record, live: live)
   }
 
-  @Test mutating func `neither changes nor records a definition of the user's`() throws {
+  @Test mutating func `a user's own CRD is neither changed nor recorded`() throws {
     let plan = try plan(live: [definition: definition.object()])
     record.begin(plan, on: "")
     #expect(plan.applied.map(\.address) == [service])
     #expect(record.objects == [service])
   }
 
-  @Test func `takes no object of another add-on`() {
+  @Test func `an object of another add-on is not taken over`() {
     #expect(throws: AddOnError.nameConflict([service])) {
       try plan(live: [service: service.object().labelled(for: "other")])
     }
   }
 
-  @Test mutating func `remembers an old object until it is pruned`() throws {
+  @Test mutating func `an old object stays in the record until it is pruned`() throws {
     let old = ObjectAddress("v1", "ConfigMap", namespace: "a", name: "web")
     let moved = ObjectAddress(
       "apiextensions.k8s.io/v1beta1", definition.kind, name: definition.name)
@@ -43,12 +43,12 @@ import Testing
     #expect(try AddOnRecord(addOn.name, configMap: record.configMap) == record)
   }
 
-  @Test mutating func `does not go back from a newer version`() {
+  @Test mutating func `a newer enabled version is not downgraded`() {
     record.version = 99
     #expect(throws: AddOnError.newerVersionEnabled(99, available: addOn.version)) { try plan() }
   }
 
-  @Test func `keeps earlier choices until they are reset`() throws {
+  @Test func `earlier settings are preserved until they are reset`() throws {
     let earlier = ["size": "1Gi", "push-window": "1m", "gone": "1"]
     let choices = try addOn.choices(
       after: ["push-window=", "collect-every=never"], earlier: earlier)
@@ -56,17 +56,17 @@ import Testing
   }
 
   @Test(arguments: ["", "size", "=1", "size=0Gi", "size=5", "push-window=0s", "push-window=never"])
-  func `refuses a bad setting`(assignment: String) {
+  func `an invalid setting is rejected`(assignment: String) {
     #expect(throws: AddOnError.self) { try addOn.choices(after: [assignment], earlier: [:]) }
   }
 
   @Test(arguments: [("ingress", "keelson up --ingress all"), ("dashboard", "keelson dashboard")])
-  func `suggests the command for a built-in feature`(name: String, command: String) {
+  func `the error for a built-in feature suggests its command`(name: String, command: String) {
     let error = #expect(throws: AddOnError.self) { try AddOn.named(name) }
     #expect(error?.description.contains(command) == true)
   }
 
-  @Test func `works with the defaults of every add-on`() {
+  @Test func `every add-on works with its default settings`() {
     for addOn in AddOn.all {
       var context = AddOnContext()
       context.settings = addOn.values(with: [:])

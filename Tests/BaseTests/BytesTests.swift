@@ -8,7 +8,7 @@ import Testing
     #expect(!(Bytes("b") < Bytes("ab")))
   }
 
-  @Test func `a slice compares and hashes by content, not by place`() {
+  @Test func `a slice compares and hashes by content, not by position`() {
     let bytes = Bytes("xxabcxx")
     #expect(bytes[2..<5] == Bytes("abc"))
     #expect(Set([bytes[2..<5], Bytes("abc")]).count == 1)
@@ -19,9 +19,9 @@ import Testing
   }
 }
 
-@Suite struct `Texts` {
+@Suite struct `String comparison by bytes` {
   /// Swift's `==` treats U+212B and U+00C5 as equal, and also U+212A and K.
-  @Test func `are the same by their bytes`() {
+  @Test func `strings are equal only if their bytes are`() {
     let texts = [
       "", "K", "\u{212A}", "name", "Name", "\u{E5}", "a\u{30A}", "\u{C5}", "\u{212B}",
       "A\u{323}\u{307}", "A\u{307}\u{323}", "terminationGracePeriodSeconds",
@@ -37,7 +37,7 @@ import Testing
 
 @Suite struct `Plain text` {
   /// Tests every byte at every offset, for lengths around the word size.
-  @Test func `ends at the first byte that is no ASCII or that JSON escapes`() {
+  @Test func `plain text ends at the first byte that is not ASCII or that JSON escapes`() {
     for length in 0..<20 {
       let plain = [UInt8](repeating: UInt8(ascii: "a"), count: length)
       #expect(plain.plainTextEnd(from: 0) == length)
@@ -57,7 +57,7 @@ import Testing
 
 @Suite struct `Varint` {
   @Test(arguments: [0, 1, 127, 128, 16_383, 16_384, UInt64(UInt32.max), 1 << 63, .max])
-  func `is read back and as long as foretold`(value: UInt64) throws {
+  func `a varint round-trips and has the predicted length`(value: UInt64) throws {
     var buffer = ByteBuffer()
     buffer.write(varint: value)
     #expect(buffer.count == varintLength(value))
@@ -66,7 +66,7 @@ import Testing
     #expect(reader.isAtEnd)
   }
 
-  @Test func `lengths change exactly at powers of 128`() {
+  @Test func `the encoded length changes exactly at powers of 128`() {
     for bits in 0..<64 {
       let value = UInt64(1) << UInt64(bits)
       #expect(varintLength(value) == bits / 7 + 1)
@@ -74,7 +74,7 @@ import Testing
     }
   }
 
-  @Test func `eleven bytes and 65 bits are refused`() {
+  @Test func `a varint of eleven bytes or 65 bits is rejected`() {
     var tooLong = ByteReader(Bytes([UInt8](repeating: 0x80, count: 10) + [1]))
     #expect(throws: ByteReaderError.varintTooLong(offset: 0)) { try tooLong.readVarint() }
     var tooWide = ByteReader(Bytes([UInt8](repeating: 0xFF, count: 9) + [2]))
@@ -92,11 +92,11 @@ import Testing
     ([UInt8](0..<32), UInt32(0x46DD_794E)),
     (Array("123456789".utf8), UInt32(0xE306_9283)),
   ])
-  func `gives the published vectors`(bytes: [UInt8], expected: UInt32) {
+  func `the checksum matches the published test vectors`(bytes: [UInt8], expected: UInt32) {
     #expect(CRC32C.checksum(Bytes(bytes)) == expected)
   }
 
-  @Test func `a chain over parts is the checksum of the whole`() {
+  @Test func `an incremental checksum equals the checksum of all bytes`() {
     let bytes = Bytes("the quick brown fox jumps over the lazy dog")
     for cut in 0...bytes.count {
       let first = CRC32C.checksum(bytes.prefix(cut))
@@ -107,19 +107,19 @@ import Testing
   }
 }
 
-@Suite struct `Text codes` {
+@Suite struct `Text encodings` {
   // RFC 4648 §10.
   @Test(arguments: [
     ("", ""), ("f", "Zg=="), ("fo", "Zm8="), ("foo", "Zm9v"), ("foob", "Zm9vYg=="),
     ("fooba", "Zm9vYmE="), ("foobar", "Zm9vYmFy"),
   ])
-  func `base 64 gives the RFC's vectors`(plain: String, coded: String) {
+  func `Base64 matches the RFC's test vectors`(plain: String, coded: String) {
     #expect(Base64.encode(Bytes(plain)) == coded)
     #expect(Base64.decode(coded) == Bytes(plain))
   }
 
   @Test(arguments: ["Z", "Zg=", "Z===", "Zm9v!mFy", "=Zm9", "Zm 9v"])
-  func `base 64 refuses what is none`(text: String) {
+  func `invalid Base64 is rejected`(text: String) {
     #expect(Base64.decode(text) == nil)
   }
 
@@ -128,17 +128,17 @@ import Testing
     arguments: [
       ([], ""), ([3, 236, 255, 224, 193], "A-z_4ME"), ([0], "AA"), ([0xFB, 0xFF], "-_8"),
     ] as [([UInt8], String)])
-  func `base 64 for URLs has no padding`(plain: [UInt8], coded: String) {
+  func `URL-safe Base64 has no padding`(plain: [UInt8], coded: String) {
     #expect(Base64.encodeURL(Bytes(plain)) == coded)
     #expect(Base64.decodeURL(coded) == Bytes(plain))
   }
 
   @Test(arguments: ["A", "AA==", "A+z_4ME", "A-z/4ME", "AB", "-_9", "A A", "AAAAA"])
-  func `base 64 for URLs has one text for the same bytes`(text: String) {
+  func `URL-safe Base64 accepts only the canonical encoding`(text: String) {
     #expect(Base64.decodeURL(text) == nil)
   }
 
-  @Test func `hex is read back in both cases and refuses odd and foreign digits`() {
+  @Test func `hex decoding accepts both cases and rejects odd lengths and invalid digits`() {
     #expect(Hex.encode(Bytes([0, 0xAB, 0xFF])) == "00abff")
     #expect(Hex.decode("00ABff") == Bytes([0, 0xAB, 0xFF]))
     #expect(Hex.decode("abc") == nil)

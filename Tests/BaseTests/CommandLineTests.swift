@@ -1,7 +1,7 @@
 import Base
 import Testing
 
-@Suite struct `A command line` {
+@Suite struct `Command-line flags` {
   private static let flags: FlagSet = {
     var flags = FlagSet(
       command: "keelson store get", operands: "<key>",
@@ -20,7 +20,7 @@ import Testing
     try flags.parse(line.split(separator: " ").map(String.init), environment: environment)
   }
 
-  @Test func `takes Go's spellings of flags between operands`() throws {
+  @Test func `flags in Go syntax can be mixed with operands`() throws {
     let values = try Self.parse("a --limit 3 -prefix b --write-out=json -- --limit")
     #expect(values.operands == ["a", "b", "--limit"])
     #expect(values.integer("limit") == 3)
@@ -29,17 +29,17 @@ import Testing
   }
 
   @Test(arguments: ["-w json", "-w=json", "-wjson", "--write-out json"])
-  func `takes a letter's value in pflag's forms`(line: String) throws {
+  func `a short flag accepts its value in all pflag forms`(line: String) throws {
     #expect(try Self.parse(line).text("write-out") == "json")
   }
 
-  @Test func `a switch takes the next word as its value only behind an equals sign`() throws {
+  @Test func `a boolean flag accepts a value only after an equals sign`() throws {
     #expect(try Self.parse("--prefix false").operands == ["false"])
     #expect(try Self.parse("--prefix=false").boolean("prefix") == false)
     #expect(try Self.parse("--prefix=T").boolean("prefix"))
   }
 
-  @Test func `the command line wins over the environment and that over the default`() throws {
+  @Test func `the command line overrides the environment, which overrides the default`() throws {
     let environment = ["ETCDCTL_WRITE_OUT": "table", "KEELSON_LIMIT": "7", "ETCDCTL_LIMIT": "8"]
     let values = try Self.parse("-w json", environment)
     #expect(values.text("write-out") == "json")
@@ -49,12 +49,12 @@ import Testing
     #expect(!values.isGiven("command-timeout"))
   }
 
-  @Test func `repeated flags add up and replace their default`() throws {
+  @Test func `repeated flags accumulate and replace their default`() throws {
     #expect(try Self.parse("").repeated("endpoints") == ["127.0.0.1:2379"])
     #expect(try Self.parse("--endpoints a --endpoints=b").repeated("endpoints") == ["a", "b"])
   }
 
-  @Test func `an unknown flag names the nearest`() {
+  @Test func `an unknown flag suggests the closest declared flag`() {
     #expect(throws: FlagError.unknown(flag: "--perfix", nearest: "prefix")) {
       try Self.parse("--perfix")
     }
@@ -64,7 +64,7 @@ import Testing
     #expect(throws: FlagError.unknown(flag: "-x", nearest: nil)) { try Self.parse("-x") }
   }
 
-  @Test func `a wrong value says which flag and what it wants`() {
+  @Test func `an invalid value reports the flag and the expected type`() {
     let wrong = FlagError.invalidValue(
       flag: "limit", value: "ten", source: .environment("KEELSON_LIMIT"),
       expected: "an integer")
@@ -78,7 +78,7 @@ import Testing
   }
 
   // The valid and invalid values are from the documentation of Go's time.ParseDuration.
-  @Test func `durations read as Go reads them`() throws {
+  @Test func `durations are parsed as in Go`() throws {
     let cases: [(String, Duration)] = [
       ("5s", .seconds(5)), ("100ms", .milliseconds(100)), ("1h30m", .seconds(5400)),
       ("1.5s", .milliseconds(1500)), (".5m", .seconds(30)), ("0", .zero),
@@ -95,7 +95,7 @@ import Testing
     }
   }
 
-  @Test func `asking for what was not declared is a programmer's error`() async {
+  @Test func `reading an undeclared flag traps`() async {
     await #expect(processExitsWith: .failure) {
       let values = try FlagSet(command: "x").parse([])
       _ = values.text("name")

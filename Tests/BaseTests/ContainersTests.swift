@@ -1,9 +1,9 @@
 import Base
 import Testing
 
-@Suite struct `Deque against an array` {
+@Suite struct `Deque compared with an array` {
   @Test(arguments: UInt64(1)...20)
-  func `every operation agrees`(seed: UInt64) {
+  func `every deque operation matches the array model`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var deque = Deque<Int>()
     var model: [Int] = []
@@ -27,9 +27,9 @@ import Testing
   }
 }
 
-@Suite struct `Least first` {
+@Suite struct `Min-heap` {
   @Test(arguments: UInt64(1)...20)
-  func `elements leave in order`(seed: UInt64) {
+  func `elements are removed in ascending order`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var heap = Heap<UInt64>()
     let values = (0..<200).map { _ in random.below(50 as UInt64) }
@@ -40,8 +40,8 @@ import Testing
   }
 }
 
-@Suite struct `Seeded numbers` {
-  @Test func `a seed replays and another seed differs`() {
+@Suite struct `Seeded random numbers` {
+  @Test func `the same seed repeats its sequence and another seed differs`() {
     var first = PRNG(seed: 7)
     var second = PRNG(seed: 7)
     var third = PRNG(seed: 8)

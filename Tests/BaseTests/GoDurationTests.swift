@@ -11,7 +11,7 @@ import Testing
   ]
 
   @Test(arguments: parsed)
-  func `are parsed exactly`(text: String, nanoseconds: Int64) {
+  func `valid durations are parsed exactly`(text: String, nanoseconds: Int64) {
     #expect(Duration(goText: text) == .nanoseconds(nanoseconds))
   }
 
@@ -19,12 +19,12 @@ import Testing
     "", "-", "1", "00", "s", ".s", "1..5s", "1d", "1 s", "+-1s", "1h-1m", "1e3s", "2562048h",
     "9223372036854775808ns", "99999999999999999999999h",
   ])
-  func `are refused if malformed or out of range`(text: String) {
+  func `malformed or out-of-range durations are rejected`(text: String) {
     #expect(Duration(goText: text) == nil)
   }
 
   @Test(arguments: ["0s", "1ns", "1.1µs", "-2.05ms", "1m0s", "1h0m0s", "72h3m0.5s"])
-  func `keep their canonical text`(text: String) {
+  func `a canonical duration string survives a round trip`(text: String) {
     #expect(Duration(goText: text)?.goText == text)
   }
 }

@@ -1,9 +1,9 @@
 import Base
 import Testing
 
-@Suite struct `An integer map` {
+@Suite struct `IntegerMap` {
   @Test(arguments: [3, 40, 2000])
-  func `holds what a dictionary holds`(keyCount: Int) {
+  func `every map operation matches a dictionary`(keyCount: Int) {
     var random = PRNG(seed: UInt64(keyCount))
     var (map, model) = (IntegerMap<UInt32, Int>(), [UInt32: Int]())
     var differences = 0

@@ -1,7 +1,7 @@
 import Base
 import Testing
 
-@Suite struct `Intervals against a list` {
+@Suite struct `Interval tree compared with a list` {
   /// A key of one to three letters, and its rank among all such keys, which the list model
   /// compares.
   private struct Key {
@@ -17,7 +17,7 @@ import Testing
   }
 
   @Test(arguments: UInt64(1)...10)
-  func `a key finds every range that holds it`(seed: UInt64) {
+  func `a lookup finds every range that contains the key`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var tree = IntervalTree<Int>()
     // Ordered by payload.

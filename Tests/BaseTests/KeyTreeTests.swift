@@ -1,7 +1,7 @@
 import Base
 import Testing
 
-@Suite struct `Key tree against a sorted array` {
+@Suite struct `Key tree compared with a sorted array` {
   /// Returns keys that share long prefixes, are prefixes of each other, contain zeros, or are very
   /// short.
   private static func key(_ random: inout PRNG) -> Bytes {
@@ -18,7 +18,7 @@ import Testing
   }
 
   @Test(arguments: UInt64(1)...12)
-  func `every operation agrees`(seed: UInt64) {
+  func `every tree operation matches the model`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var tree = KeyTree()
     var model: [Bytes: UInt64] = [:]
@@ -43,7 +43,7 @@ import Testing
 
   /// Hints become stale here: between a prefetch and its use, leaves are split, merged and freed.
   @Test(arguments: UInt64(1)...6)
-  func `a prefetch changes no answer and no count`(seed: UInt64) {
+  func `a prefetch changes no result and no count`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var tree = KeyTree()
     var model: [Bytes: UInt64] = [:]
@@ -91,7 +91,7 @@ import Testing
       tree.countedTotal == sorted.filter { $0.value & KeyTree.uncounted == 0 }.count)
   }
 
-  @Test func `keys in order and in reverse`() {
+  @Test func `keys can be inserted in ascending and descending order`() {
     for reversed in [false, true] {
       var tree = KeyTree()
       for number in 0..<20_000 {
@@ -108,7 +108,7 @@ import Testing
     }
   }
 
-  @Test func `large keys come and go`() {
+  @Test func `large keys can be inserted and removed`() {
     var tree = KeyTree()
     for round in 0..<3 {
       for size in stride(from: 1, through: 9000, by: 37) {

@@ -3,7 +3,7 @@ import Testing
 
 @Suite struct `The shared sort` {
   @Test(arguments: [0, 1, 2, 63, 64, 65, 2_000])
-  func `orders like the standard library, equal elements included`(count: Int) {
+  func `the order matches the standard library, including equal elements`(count: Int) {
     var random = PRNG(seed: UInt64(count))
     let numbers = (0..<count).map { _ in random.next() % 1_000 }
     var expected = numbers
@@ -13,7 +13,7 @@ import Testing
     #expect(numbers.sorted() == expected)
   }
 
-  @Test func `rethrows the error of a comparison`() {
+  @Test func `sorting rethrows the error of a comparison`() {
     struct Failure: Error {}
     #expect(throws: Failure.self) { try [2, 1].sorted { _, _ in throw Failure() } }
   }

@@ -2,7 +2,7 @@ import Base
 import Testing
 
 @Suite struct `Strings as bytes` {
-  @Test func `a combining mark hides no separator`() {
+  @Test func `a combining mark does not hide a separator`() {
     let path = "../\u{301}a\u{600}/b"
     #expect(path.split(byte: "/") == ["..", "\u{301}a\u{600}", "b"])
     #expect(path.split(atFirst: "/")?.after == "\u{301}a\u{600}/b")
@@ -12,7 +12,7 @@ import Testing
     #expect(path.contains(byte: "/") && path.contains(bytes: "./"))
   }
 
-  @Test func `equivalent spellings differ`() {
+  @Test func `canonically equivalent strings are not equal as bytes`() {
     let spellings = ["K", "\u{212A}", "a\u{323}\u{307}", "a\u{307}\u{323}"]
     #expect(Set(spellings.map { ExactString($0) }).count == 4)
     #expect(!["Kim"].contains(exactly: "\u{212A}im"))

@@ -2,7 +2,7 @@ import Base
 import Testing
 
 @Suite struct `A text table` {
-  @Test func `pads every cell but the last`() {
+  @Test func `every cell except the last is padded`() {
     let rows = [["a", "b"], ["cc", "dd"]]
     #expect(TextTable.plain.text(rows) == "a   b\ncc  dd\n")
     #expect(TextTable.indented.lines(rows) == ["  a   b", "  cc  dd"])
@@ -10,19 +10,19 @@ import Testing
     #expect(TextTable.docker.lines(rows) == ["a         b", "cc        dd"])
   }
 
-  @Test func `accepts rows of different lengths`() {
+  @Test func `rows can have different lengths`() {
     let rows = [["a", "b"], [], ["longer"]]
     #expect(TextTable.plain.lines(rows) == ["a       b", "", "longer"])
     #expect(TextTable.kubectl.lines(rows) == ["a     b", "", "longer"])
   }
 
-  @Test func `keeps its widths for appended rows`() {
+  @Test func `appended rows keep the earlier column widths`() {
     var table = TextTable.plain
     #expect(table.append([["long", "a"]]) == "long  a\n")
     #expect(table.append([["b", "c"]]) == "b     c\n")
   }
 
-  @Test func `draws borders`() {
+  @Test func `a bordered table has borders and uppercase headings`() {
     let text = """
       +-------+------+
       |  ID   | HASH |

@@ -3,7 +3,7 @@ import CEL
 import Foundation
 import Testing
 
-@Suite struct `An expression` {
+@Suite struct `CEL expressions` {
   private let object = CELType.object(name: "Spec", fields: ["a": .int, "names": .list(.string)])
 
   private func compileError(_ text: String, self type: CELType = .int) -> String {
@@ -16,7 +16,7 @@ import Testing
   }
 
   /// The messages were recorded from Kubernetes 1.33, for rules of a CustomResourceDefinition.
-  @Test func `is refused in Kubernetes' words, with a mark below the place`() {
+  @Test func `compile errors match Kubernetes and mark the error position`() {
     #expect(
       compileError("self.foo > 1")
         == "ERROR: <input>:1:5: type 'int' does not support field selection\n | self.foo > 1\n | ....^"
@@ -53,11 +53,11 @@ import Testing
     "[3, 1, 3].distinct().sort() == [1, 3] && lists.range(3).reverse() == [2, 1, 0]",
     "['aa', 'b'].sortBy(e, size(e)) == ['b', 'aa']",
   ])
-  func `can compare versions and transform lists`(text: String) throws {
+  func `an expression can compare versions and transform lists`(text: String) throws {
     #expect(try result(text) == "true")
   }
 
-  @Test func `knows its type, and the variables that it reads`() throws {
+  @Test func `an expression reports its type and the variables that it reads`() throws {
     let variables = ["self": object, "oldSelf": object]
     let expression = try CEL.CELExpression(
       "self.names.map(oldSelf, size(oldSelf))", variables: variables)
@@ -73,12 +73,12 @@ import Testing
       "100000 1e+06 1.23456789e+08 0.0001 1.234e-05 5e-324 0"
     ),
   ])
-  func `writes doubles`(text: String, expected: String) throws {
+  func `doubles are formatted as printf formats them`(text: String, expected: String) throws {
     #expect(try result(text) == expected)
   }
 
   /// Kubernetes was recorded to abort this rule for a list of 400, at its budget of one million.
-  @Test func `ends where its budget does, whatever surrounds it`() throws {
+  @Test func `evaluation stops when the budget is exceeded, even inside a logical or`() throws {
     let rule = try CEL.CELExpression(
       "self.all(x, self.all(y, x + y > 0)) || true", variables: ["self": .list(.int)])
     func list(_ count: Int) -> [String: Value] {
@@ -91,7 +91,7 @@ import Testing
   @Test(arguments: [
     "x + x", "[x, x]", "{1: x, 2: x}.size() > 0 ? x + x : x", "x.replace('', x)", "[x, x].join(x)",
   ])
-  func `cannot double its memory for less than its budget`(step: String) throws {
+  func `repeatedly doubling a value exceeds the budget`(step: String) throws {
     let chain = "[dyn('aaaa')]" + String(repeating: ".map(x, dyn(\(step)))", count: 60)
     #expect(throws: CELRuntimeError.overBudget) {
       try evaluate(CEL.CELExpression(chain + ".all(x, x == x)"))
@@ -100,7 +100,7 @@ import Testing
 
   /// Kubernetes was recorded to estimate the first rule at 2.4 times ten million for 200,000
   /// strings.
-  @Test func `is estimated by the bounds of its variables`() throws {
+  @Test func `the cost estimate depends on the size bounds of the variables`() throws {
     let contains = try CEL.CELExpression("self.contains('a')", variables: ["self": .string])
     #expect(
       contains.estimatedCost(within: ["self": SizeBound(count: 1200)]) * 200_000 == 24_200_000)
@@ -115,7 +115,7 @@ import Testing
     #expect(budget == 0 && all.estimatedCost(within: [:]) == .max)
   }
 
-  @Test func `may be long, but not deep`() throws {
+  @Test func `an expression may be long but not deeply nested`() throws {
     #expect(try result(Array(repeating: "1 > 2", count: 5000).joined(separator: " || ")) == "false")
     #expect(
       try result(
@@ -130,7 +130,7 @@ import Testing
       compileError("[1]" + String(repeating: ".map(x, {x: x})", count: 60)).contains("too large"))
   }
 
-  @Test func `is refused, fails or has a value, whichever of its characters are changed`() throws {
+  @Test func `a randomly mutated expression never crashes the compiler or evaluator`() throws {
     let samples = try String(contentsOf: fixture("kubernetes.md"), encoding: .utf8).split(
       separator: "\n"
     )

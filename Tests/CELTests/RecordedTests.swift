@@ -18,7 +18,7 @@ func evaluate(_ expression: CEL.CELExpression, _ values: [String: Value] = [:])
 }
 
 /// The results recorded from Kubernetes are replayed through a policy in APITests.
-@Suite struct `Expressions as they were recorded` {
+@Suite struct `Recorded CEL results` {
   private func plain(_ value: Value) -> JSONValue {
     switch value {
     case .map(let map):
@@ -32,7 +32,7 @@ func evaluate(_ expression: CEL.CELExpression, _ values: [String: Value] = [:])
     }
   }
 
-  @Test func `from CEL for C++`() throws {
+  @Test func `results match those recorded from CEL for C++`() throws {
     let file =
       ProcessInfo.processInfo.environment["KEELSON_EXPRESSIONS"].map { URL(filePath: $0) }
       ?? fixture("cel.jsonl")

@@ -3,8 +3,8 @@ import CLICore
 import PodHistory
 import Testing
 
-@Suite struct `The text about a pod that is gone` {
-  @Test func `marks every line of a log`() {
+@Suite struct `The description of a deleted pod` {
+  @Test func `every log line is prefixed with a marker`() {
     let now = WallTime(milliseconds: 0)
     var attempt = DeletedPod.Attempt(
       number: 1, exitCode: 1, reason: "Error", startedAt: now, finishedAt: now)

@@ -13,7 +13,7 @@ import Testing
     return HelpSearch([query]).report("Pages", pages) { $0 }
   }
 
-  @Test func `ranks titles first, and finds words across a line break in any case`() {
+  @Test func `a search ranks titles first and matches across line breaks, ignoring case`() {
     #expect(
       report("HIGH avail") == """
         Pages:
@@ -24,7 +24,7 @@ import Testing
         """)
   }
 
-  @Test func `ignores filler words, and corrects a typo`() {
+  @Test func `a search ignores filler words and corrects a typo`() {
     #expect(report("how do I restore my backup") != nil)
     let page = HelpSearch.Document(name: "", aliases: [], title: "", text: "Copy the kubeconfig.")
     #expect(HelpSearch(["copy", "kubeconfg"]).correction(in: [page]) == "copy kubeconfig")
@@ -32,7 +32,7 @@ import Testing
   }
 
   @Test(arguments: ["members backup", "ackup", "é\u{301}", "(.*"])
-  func `finds nothing across paragraphs or inside a word`(query: String) {
+  func `a search does not match across paragraphs or inside a word`(query: String) {
     #expect(report(query) == nil)
   }
 }

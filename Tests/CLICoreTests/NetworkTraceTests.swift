@@ -8,7 +8,7 @@ import Testing
 @testable import CLICore
 
 /// The pod `client` runs on n1. The pod `web` runs on n2, behind a load balancer.
-@Suite struct `A walk through the network` {
+@Suite struct `Network path diagnosis` {
   private var objects: [Kind: [StoredObject]] = [:]
 
   init() {
@@ -68,16 +68,17 @@ import Testing
   }
 
   @Test(arguments: ["web", "svc/x/web:80", "pod/web:8080", "[fd00::2]:8080", "192.0.2.2:30080"])
-  func `finds no fault on a sound way`(target: String) throws {
+  func `a working path has no fault`(target: String) throws {
     #expect(try fault("client", target) == nil)
   }
 
-  @Test func `heeds a balancer's source ranges`() throws {
+  @Test func `the diagnosis respects a load balancer's source ranges`() throws {
     #expect(try fault("198.18.0.9", "svc/web") == nil)
     #expect(try fault("outside", "svc/web")?.contains("loadBalancerSourceRanges") == true)
   }
 
-  @Test mutating func `knows that another node's port hides the client from a policy`() throws {
+  @Test mutating func `a node port on another node hides the client address from a policy`() throws
+  {
     let rule: JSONValue = ["from": [["ipBlock": ["cidr": "198.18.0.0/24"]]]]
     add(.networkPolicy, "wall", ["spec": ["ingress": [rule]]])
     #expect(try fault("198.18.0.9", "192.0.2.2:30080") == nil)
@@ -85,12 +86,12 @@ import Testing
     #expect(try fault("192.0.2.2", "pod/web:8080") == nil)
   }
 
-  @Test func `knows that a listener for IPv4 takes no IPv6`() throws {
+  @Test func `an IPv4 listener is reported as not accepting IPv6`() throws {
     let text = try fault("client", "[fd00::2]:8080", listener: "0.0.0.0:8080")
     #expect(text == "pod/x/web listens only on 0.0.0.0:8080; configure it to listen on [::]:8080")
   }
 
-  @Test func `refuses ends that it cannot read`() {
+  @Test func `invalid client and target arguments are rejected`() {
     let invalidInputs: [(String, String, NetworkTraceRequest.ParseError)] = [
       ("svc/a", "b", .client("svc/a")), ("", "b", .client("")), ("a", ":80", .target(":80")),
       ("a", "pod//b", .target("pod//b")), ("a", "b:65536", .port("b:65536")),

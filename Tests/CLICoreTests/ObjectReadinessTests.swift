@@ -75,7 +75,7 @@ import Testing
     #expect(try claim("local", "volume.kubernetes.io/selected-node: n1").hasPrefix("waiting"))
   }
 
-  @Test func `jobs, load balancers and other kinds`() throws {
+  @Test func `Jobs, load balancers and other kinds report their readiness`() throws {
     let failed = "{status: {conditions: [{type: Failed, status: 'True', message: limit}]}}"
     #expect(try readiness(.job, failed) == .failed("limit"))
     #expect(try readiness(.job, "{spec: {completions: 2}}") == .waiting("0 of 2 pods completed"))

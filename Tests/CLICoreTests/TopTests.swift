@@ -3,7 +3,7 @@ import Testing
 
 @testable import CLICore
 
-@Suite struct `The figures of top` {
+@Suite struct `Resource metrics in keelson top` {
   private func node(_ name: JSONValue, cpu: JSONValue, boot: JSONValue = "") -> JSONValue {
     [
       "metadata": ["name": name],
@@ -16,7 +16,7 @@ import Testing
     return ["spec": ["nodeName": node, "containers": [container]], "status": ["phase": phase]]
   }
 
-  @Test func `count the pods that are bound and have not ended`() {
+  @Test func `only bound pods that have not terminated are counted`() {
     let pods = [
       pod(on: "a", cpu: "1"), pod(on: "a", cpu: "250m", phase: "Pending"),
       pod(on: "a", cpu: "8", phase: "Succeeded"), pod(on: "", cpu: "8", phase: "Pending"),
@@ -26,7 +26,7 @@ import Testing
     #expect(balance[.pods] == ResourceTotals(total: 10, requested: 2, used: 1, free: 8))
   }
 
-  @Test func `let no overfull node take from the room of another`() {
+  @Test func `an overcommitted node does not reduce the free capacity of other nodes`() {
     let pods = [pod(on: "a", cpu: "9E"), pod(on: "a", cpu: "9E")]
     let nodes = NodeResourceSummary.all(of: [node("a", cpu: "1"), node("b", cpu: "2")], pods: pods)
     #expect(
@@ -34,7 +34,7 @@ import Testing
         == ResourceTotals(total: 3000, requested: .max, used: nil, free: 2000))
   }
 
-  @Test func `count the use of a shared host once`() {
+  @Test func `the usage of a host with several nodes is counted once`() {
     var measured = Measurements()
     for name: JSONValue in ["a", "b", "c"] {
       measured.add(metrics: ["metadata": ["name": name], "usage": ["cpu": "1", "memory": "1Gi"]])
@@ -50,11 +50,11 @@ import Testing
   }
 
   @Test(arguments: ["", ".", "cpu.", "cpu.free", "pods", "disk", "cpu.used.more"])
-  func `are not sorted by a column that pods lack`(text: String) {
+  func `pods cannot be sorted by a column that they lack`(text: String) {
     #expect(TopSortOrder(text, ofPods: true) == nil)
   }
 
-  @Test func `are worded in Kubernetes' units`() {
+  @Test func `amounts are formatted in Kubernetes units`() {
     let sizes: [Int64?] = [nil, 0, 1023, 1536, 640 << 20, .max]
     #expect(sizes.map(TopResource.memory.text) == ["-", "0", "1023", "1.5Ki", "640Mi", "8Ei"])
     #expect([250, 2000, 2500].map(TopResource.cpu.text) == ["250m", "2", "2500m"])

@@ -5,7 +5,7 @@ import Testing
 
 @testable import ClusterHistory
 
-@Suite struct `Changes of fields` {
+@Suite struct `Field changes` {
   func object(_ json: JSONValue) -> JSONObject { json.object ?? JSONObject() }
 
   func environment(_ pairs: KeyValuePairs<String, JSONValue>) -> JSONObject {
@@ -43,7 +43,7 @@ import Testing
     (#"{"a\"status":{"n":@}}"#, "services", true), (#"{"status":{"n":@"#, "services", true),
     (#"{"status":{"n":@}}"#, "jobs", true),
   ])
-  func `only the status and the managed fields are skipped`(
+  func `the content digest ignores only the status and the managed fields`(
     text: String, plural: String, counts: Bool
   ) {
     let digests = ["1", "2"].map {
@@ -52,7 +52,7 @@ import Testing
     #expect((digests[0] != digests[1]) == counts)
   }
 
-  @Test func `a removed element returns to its place, and a later one stays`() {
+  @Test func `a revert restores a removed element at its position, and keeps a later one`() {
     var reversal = FieldReversal()
     let result = reversal.revert(
       environment(["A": 1, "C": 3, "D": 4]), from: environment(["A": 1, "C": 3]),
@@ -61,7 +61,7 @@ import Testing
     #expect(reversal.overwritten.isEmpty)
   }
 
-  @Test func `an added element that was changed later is a conflict, and is removed whole`() {
+  @Test func `reverting an added element that changed later is a conflict, and removes it`() {
     var reversal = FieldReversal()
     let result = reversal.revert(
       environment(["A": 1, "B": 9]), from: environment(["A": 1, "B": 2]), to: environment(["A": 1]))
@@ -69,7 +69,7 @@ import Testing
     #expect(reversal.hasOverwritten("env[B].value") && !reversal.hasOverwritten("env[A].value"))
   }
 
-  @Test func `objects differ exactly if they have a changed field`() {
+  @Test func `two objects differ if and only if they have a changed field`() {
     var generator = PRNG(seed: 1)
     for _ in 0..<2000 {
       let (old, new) = (random(&generator, depth: 1), random(&generator, depth: 1))

@@ -3,7 +3,7 @@ import Testing
 
 @testable import ClusterHistory
 
-@Suite struct `The history's formats` {
+@Suite struct `The history's file formats` {
   let record = HistoryRecord(
     operation: .update, isObserved: true, revision: 300, time: WallTime(milliseconds: 5), key: "k",
     origin: "u", body: "body")
@@ -32,7 +32,7 @@ import Testing
     }
   }
 
-  @Test func `an earlier release sees the gaps of all namespaces, and this one those of each`()
+  @Test func `an earlier release reads gaps for all namespaces, and this one per namespace`()
     throws
   {
     func gap(_ cause: HistoryGap.Cause, _ after: Int64, _ through: Int64) -> HistoryGap {

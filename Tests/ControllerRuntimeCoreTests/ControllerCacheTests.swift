@@ -15,14 +15,14 @@ import Testing
     ])
   }
 
-  @Test mutating func `a watch that lags does not undo a write`() {
+  @Test mutating func `a lagging watch does not undo a write`() {
     cache.recordWrite(result: pod(at: "10"))
     cache.apply(.changed(pod(at: "8")), to: pods)
     cache.apply(.removed(pod(at: "9")), to: pods)
     #expect(cache.object(of: pods, named: "a", in: "shop") == pod(at: "10"))
   }
 
-  @Test mutating func `a late answer does not bring a deleted object back`() {
+  @Test mutating func `a late write response does not restore a deleted object`() {
     cache.apply(.changed(pod(at: "10")), to: pods)
     #expect(cache.objects(of: pods).count == 1)
     cache.apply(.removed(pod(at: "11")), to: pods)
@@ -30,7 +30,7 @@ import Testing
     #expect(cache.objects(of: pods).isEmpty)
   }
 
-  @Test mutating func `an object that the watch would never tell of stays out`() {
+  @Test mutating func `a written object that does not match the watch's selector is not cached`() {
     cache.recordWrite(result: pod(at: "10", labels: [:]))
     #expect(cache.objects(of: pods).isEmpty)
   }

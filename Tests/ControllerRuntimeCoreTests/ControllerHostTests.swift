@@ -27,7 +27,7 @@ private struct Reaper: Controller {
   }
 }
 
-@Suite struct `A controller's host` {
+@Suite struct `The controller host` {
   private var host = ControllerHost(Reaper(), seed: 1)
   private var now = Instant(nanoseconds: 0)
 
@@ -45,7 +45,7 @@ private struct Reaper: Controller {
       for: name, of: .object(Reaper.pods.key(of: name, in: "a")), failure: failure, now: now)
   }
 
-  @Test mutating func `reconciles only the keys of a change`() {
+  @Test mutating func `reconciles only the keys that a change affects`() {
     host.handle(.listed([pod("x"), pod("y")]), of: Reaper.pods)
     _ = run()
     host.handle(.changed(pod("z")), of: Reaper.pods)
@@ -54,7 +54,7 @@ private struct Reaper: Controller {
     #expect(host.nextDue(now: now) == nil)
   }
 
-  @Test mutating func `reconciles a key again whose plan was dropped`() {
+  @Test mutating func `reconciles a key again if its plan was dropped`() {
     host.handle(.listed([pod("x")]), of: Reaper.pods)
     #expect(run() == ["x"])
     host.handle(.changed(pod("x")), of: Reaper.pods)
@@ -75,7 +75,7 @@ private struct Reaper: Controller {
     #expect(run() == ["x"])
   }
 
-  @Test mutating func `runs 16 plans at a time, and all in the end`() {
+  @Test mutating func `runs at most 16 plans at a time, and eventually runs all of them`() {
     host.handle(.listed((0..<40).map { pod("p\($0)") }), of: Reaper.pods)
     var running = run()
     var done: Set<String> = []

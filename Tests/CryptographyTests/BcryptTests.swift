@@ -25,7 +25,7 @@ import Testing
   }
 
   @Test(arguments: ["", "$2a$", "$2a$03$", "$2a$32$", "$2a$-1$", "$2x$04$", "$2a$04$!"])
-  func `matches no malformed hash`(start: String) {
+  func `matches no password against a malformed hash`(start: String) {
     let padded = start + String(repeating: "a", count: 60 - start.count)
     #expect(!Bcrypt.matches("", hash: Bytes(start)) && !Bcrypt.matches("", hash: Bytes(padded)))
   }

@@ -3,7 +3,7 @@ import Cryptography
 import Linux
 import Testing
 
-@Suite struct `Certificates as openssl reads them` {
+@Suite struct `Certificates checked with openssl` {
   private let tool: OpenSSLTool
   private let authority: CertificateAuthority
 
@@ -27,7 +27,7 @@ import Testing
     return run.code == 0
   }
 
-  @Test func `a chain holds for its names and its purpose only`() throws {
+  @Test func `a certificate is valid only for its names and its purpose`() throws {
     let issued = try authority.issue(profile(.server))
     let file = try tool.write("server.crt", issued.certificate.pem())
     #expect(try verify(file, ["-purpose", "sslserver", "-verify_hostname", "localhost"]))
@@ -39,7 +39,8 @@ import Testing
     #expect(try !verify(file, ["-purpose", "sslclient"]))
   }
 
-  @Test func `a client's certificate is for clients, both for both`() throws {
+  @Test func `a client certificate is valid only for clients, and a dual-use one for both`() throws
+  {
     let client = try tool.write("c.crt", authority.issue(profile(.client)).certificate.pem())
     #expect(try verify(client, ["-purpose", "sslclient"]))
     #expect(try !verify(client, ["-purpose", "sslserver"]))
@@ -48,7 +49,7 @@ import Testing
     #expect(try verify(both, ["-purpose", "sslserver"]))
   }
 
-  @Test func `validity ends when it should`() throws {
+  @Test func `a certificate is valid only during its validity period`() throws {
     let now = Machine.wallTime()
     let issued = try authority.issue(profile(.server))
     let file = try tool.write("server.crt", issued.certificate.pem())
@@ -60,7 +61,7 @@ import Testing
     #expect(abs(issued.certificate.notAfter.milliseconds / 1000 - seconds - 86_400) <= 1)
   }
 
-  @Test func `an end certificate signs nothing`() throws {
+  @Test func `a certificate signed by a leaf certificate is invalid`() throws {
     let leaf = try authority.issue(profile(.both))
     let impostor = CertificateAuthority(certificate: leaf.certificate, key: leaf.key)
     let forged = try impostor.issue(profile(.server))
@@ -69,7 +70,7 @@ import Testing
     #expect(try !verify(file, ["-untrusted", "leaf.crt"]))
   }
 
-  @Test func `the text shows subject, key and extensions`() throws {
+  @Test func `openssl prints the expected subject, key and extensions`() throws {
     let issued = try authority.issue(profile(.both))
     let file = try tool.write("m1.crt", issued.certificate.pem())
     let text = try tool.run(
@@ -88,7 +89,7 @@ import Testing
     #expect(try tool.run(["pkey", "-in", key, "-pubout"]).output == pair)
   }
 
-  @Test func `two serial numbers differ`() throws {
+  @Test func `each certificate has a different serial number`() throws {
     let numbers = try (0..<2).map { number in
       let file = try tool.write(
         "s\(number).crt", authority.issue(profile(.client)).certificate.pem())
@@ -98,7 +99,7 @@ import Testing
     #expect(numbers[0].count == "serial=".count + 32 + 1)
   }
 
-  @Test func `what openssl made is read`() throws {
+  @Test func `a certificate that openssl created can be parsed`() throws {
     let result = try tool.run([
       "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "k.pem", "-out", "c.pem",
       "-subj", "/O=first/O=second/CN=someone", "-days", "1",
@@ -115,7 +116,7 @@ import Testing
         == tool.run(["pkey", "-in", "k.pem", "-pubout"]).output)
   }
 
-  @Test func `an encrypted key is refused without a prompt`() throws {
+  @Test func `an encrypted key is rejected without a passphrase prompt`() throws {
     _ = try tool.run(["ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", "k.pem"])
     let result = try tool.run([
       "pkcs8", "-topk8", "-in", "k.pem", "-out", "locked.pem", "-passout", "pass:secret",
@@ -126,7 +127,7 @@ import Testing
     }
   }
 
-  @Test func `a certificate reads back as it was made`() throws {
+  @Test func `a certificate round-trips through PEM`() throws {
     let issued = try authority.issue(profile(.both))
     let decoded = try Certificate(pem: issued.certificate.pem())
     #expect(
@@ -135,7 +136,7 @@ import Testing
   }
 
   @Test(arguments: ["a,DNS:evil", "", "a b", "a\u{0}b", "-\n", "a/b"])
-  func `a name that would be another extension is refused`(_ name: String) {
+  func `a host name that would inject another extension is rejected`(_ name: String) {
     var bad = profile(.server)
     bad.hostNames = [name]
     guard !name.isEmpty else {
@@ -150,7 +151,7 @@ import Testing
     }
   }
 
-  @Test func `a subject that X.509 forbids is refused`() {
+  @Test func `a subject that X.509 forbids is rejected`() {
     for name in ["", "a\0b", String(repeating: "x", count: 65)] {
       var bad = profile(.client)
       bad.commonName = name
@@ -158,7 +159,7 @@ import Testing
     }
   }
 
-  @Test func `seeded mutations of PEM never trap`() throws {
+  @Test func `parsing randomly mutated PEM never crashes`() throws {
     let pem = try authority.certificate.pem().array
     var generator = PRNG(seed: 1)
     var rejectedCount = 0
@@ -180,7 +181,7 @@ import Testing
 
 @Suite struct `Digests` {
   // FIPS 180-4 examples: "abc", the 448-bit message, and a million times "a".
-  @Test func `the standard's examples come out`() {
+  @Test func `digests match the FIPS 180-4 examples`() {
     let long = Bytes("abcdbcdecdefdefgefghfghighijhijkijkljklmklmnlmnomnopnopq")
     #expect(
       Hex.encode(Digest.hash("abc", .sha1)) == "a9993e364706816aba3e25717850c26c9cd0d89d")
@@ -201,7 +202,7 @@ import Testing
         == "cdc76e5c9914fb9281a1c7e284d73e67f1809a48a497200e046d39ccc7112cd0")
   }
 
-  @Test func `random bytes differ`() {
+  @Test func `secure random bytes differ between calls`() {
     #expect(SecureRandom.bytes(32) != SecureRandom.bytes(32))
     #expect(SecureRandom.bytes(0).isEmpty)
   }

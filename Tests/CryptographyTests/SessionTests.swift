@@ -3,7 +3,7 @@ import Cryptography
 import Linux
 import Testing
 
-@Suite struct `TLS sessions between two buffers` {
+@Suite struct `In-memory TLS sessions` {
   private let tool: OpenSSLTool
   private let authority: CertificateAuthority
 
@@ -68,7 +68,7 @@ import Testing
   }
 
   @Test(arguments: [Int.max, 1, 7])
-  func `both learn who the other is, however the bytes are cut`(_ part: Int) throws {
+  func `both sides learn the peer's identity, however the bytes are split`(_ part: Int) throws {
     let (client, server) = try pair()
     #expect(client.peer == nil && server.peer == nil)
     try completeHandshake(client, server, part: part)
@@ -78,7 +78,7 @@ import Testing
     #expect(client.version == "TLSv1.3")
   }
 
-  @Test func `plaintext passes in records as large as may be`() throws {
+  @Test func `plaintext is sent in records of the maximum size`() throws {
     let (client, server) = try pair()
     try completeHandshake(client, server)
     let message = Bytes((0..<100_000).map { UInt8(truncatingIfNeeded: $0 &* 31) })
@@ -94,7 +94,7 @@ import Testing
   }
 
   /// Without this, 100 connections that had each read 3 MB would hold 130 MiB until they close.
-  @Test func `an idle session gives back what a burst took`() throws {
+  @Test func `an idle session releases the buffers that a burst allocated`() throws {
     let (client, server) = try pair()
     try completeHandshake(client, server)
     let burst = Bytes([UInt8](repeating: 0x62, count: 3_000_000))
@@ -110,7 +110,7 @@ import Testing
     #expect(try plaintext(client) == "more")
   }
 
-  @Test func `goodbye is told from a cut`() throws {
+  @Test func `a session distinguishes close_notify from a truncated connection`() throws {
     let (client, server) = try pair()
     try completeHandshake(client, server)
     #expect(throws: TLSError.truncated) { try server.checkCleanShutdown() }
@@ -121,7 +121,7 @@ import Testing
     try server.checkCleanShutdown()
   }
 
-  @Test func `a changed byte ends the session`() throws {
+  @Test func `a modified ciphertext byte terminates the session`() throws {
     let (client, server) = try pair()
     try completeHandshake(client, server)
     try client.write("secret")
@@ -133,7 +133,7 @@ import Testing
     #expect(throws: TLSError.self) { try self.plaintext(server) }
   }
 
-  @Test func `nobody shows a certificate where none is asked for`() throws {
+  @Test func `the client sends no certificate if the server requests none`() throws {
     let server = TLSSettings.server(try credentials("server"))
     let (clientSession, serverSession) = try pair(server: server)
     try completeHandshake(clientSession, serverSession)
@@ -141,7 +141,7 @@ import Testing
     #expect(clientSession.peer?.commonName == "server")
   }
 
-  @Test func `a certificate that is optional is verified if given`() throws {
+  @Test func `an optional client certificate is verified if it is presented`() throws {
     let trusted = tool.path("ca.crt")
     var server = TLSSettings.server(try credentials("server"), trustedFile: trusted)
     server.verification = .ifGiven
@@ -165,7 +165,7 @@ import Testing
     #expect(third.peer == nil)
   }
 
-  @Test func `seeded mutations of a handshake never trap and nobody is mistaken`() throws {
+  @Test func `a randomly mutated handshake never crashes or yields a wrong identity`() throws {
     let trusted = tool.path("ca.crt")
     let serverContext = try TLSContext(.server(credentials("server"), trustedFile: trusted))
     let clientContext = try TLSContext(.client(credentials("client"), trustedFile: trusted))
@@ -209,7 +209,7 @@ import Testing
     #expect(server.peer?.commonName == "client.next")
   }
 
-  @Test func `files that are none are named`() throws {
+  @Test func `the error for a missing or invalid credentials file names the file`() throws {
     let good = try credentials("server")
     let missing = TLSCredentials(
       certificateFile: tool.path("no.crt"), privateKeyFile: good.privateKeyFile)

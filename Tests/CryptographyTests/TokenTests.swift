@@ -4,7 +4,7 @@ import JSON
 import Linux
 import Testing
 
-@Suite struct `Tokens signed on P-256` {
+@Suite struct `Tokens signed with P-256` {
   // RFC 7515 appendix A.3: the key as PEM, and the token.
   private static let rfcKey: Bytes = """
     -----BEGIN PUBLIC KEY-----
@@ -48,7 +48,7 @@ import Testing
     -----END PUBLIC KEY-----
     """
 
-  @Test func `the RFC's token is believed under the RFC's key`() throws {
+  @Test func `the RFC 7515 example token is verified with the example key`() throws {
     let verifier = try TokenVerifier([PublicKey(pem: Self.rfcKey)])
     let claims = try JSONValue(parsing: verifier.claims(of: Self.rfcToken))
     #expect(claims["iss"]?.string == "joe")
@@ -56,7 +56,7 @@ import Testing
   }
 
   /// x and y of the key in RFC 7515 appendix A.3.1.
-  @Test func `the RFC's key is told as the RFC writes it`() throws {
+  @Test func `the key set encodes the RFC 7515 example key as in the RFC`() throws {
     let verifier = try TokenVerifier([PublicKey(pem: Self.rfcKey)])
     let key = try JSONValue(parsing: verifier.keySet())["keys"]?[0]
     #expect(key?["x"] == "f83OJ3D2xF1Bg8vub9tLe1gHMzV76e8Tus9uPHvRVEU")
@@ -65,7 +65,7 @@ import Testing
     #expect(try key?["kid"]?.string == PublicKey(pem: Self.rfcKey).tokenKeyID())
   }
 
-  @Test func `a token of PyJWT is believed, by its key or without one named`() throws {
+  @Test func `a token is verified by its key ID, or against all keys if it has none`() throws {
     let key = try PublicKey(pem: Self.foreignKey)
     #expect(try key.tokenKeyID() == Self.foreignKeyID)
     let other = try PublicKey(pem: Self.rfcKey)
@@ -82,7 +82,7 @@ import Testing
     }
   }
 
-  @Test func `openssl finds our signature good`() throws {
+  @Test func `openssl verifies the signature of a token`() throws {
     let tool = try OpenSSLTool()
     let key = try PrivateKey.generate()
     let token = try TokenSigner(key).token(claims: #"{"sub":"alice"}"#)
@@ -110,7 +110,7 @@ import Testing
     return Bytes([0x30, UInt8(content.count)] + content)
   }
 
-  @Test func `keys of before are believed beside the present one`() throws {
+  @Test func `tokens signed with an old key are accepted along with the current key`() throws {
     let old = try PrivateKey.generate()
     let new = try PrivateKey.generate()
     let verifier = try TokenVerifier([PublicKey(of: new), PublicKey(of: old)])
@@ -124,7 +124,7 @@ import Testing
     }
   }
 
-  @Test func `what is signed otherwise, or not at all, is not believed`() throws {
+  @Test func `a token with another algorithm or without a signature is rejected`() throws {
     let verifier = try TokenVerifier([PublicKey(pem: Self.rfcKey)])
     #expect(throws: TokenError.unsupportedAlgorithm("HS256")) {
       try verifier.claims(of: Self.symmetricToken)
@@ -145,7 +145,7 @@ import Testing
     }
   }
 
-  @Test func `no byte of a token can be another`() throws {
+  @Test func `changing any byte of a token makes it invalid`() throws {
     let verifier = try TokenVerifier([PublicKey(pem: Self.foreignKey)])
     let bytes = Array(Self.foreignToken.utf8)
     var random = PRNG(seed: 7)
@@ -157,7 +157,7 @@ import Testing
     }
   }
 
-  @Test func `keys of other curves and texts that are no keys are refused`() throws {
+  @Test func `keys on other curves and invalid PEM are rejected`() throws {
     #expect(throws: CryptoError.self) { try TokenVerifier([PublicKey(pem: Self.curveP384)]) }
     #expect(throws: CryptoError.self) { try PublicKey(pem: "no key") }
     #expect(throws: CryptoError.self) { try PublicKey(pem: "") }

@@ -4,7 +4,7 @@ import Linux
 import Testing
 
 /// Trust decisions must match Go's crypto/x509, which etcd and kube-apiserver use.
-@Suite struct `Trust in certificates` {
+@Suite struct `Certificate trust` {
   private let tool: OpenSSLTool
   private let root: CertificateAuthority
   /// Signed by `root`.
@@ -82,7 +82,7 @@ import Testing
     target.receive(buffer.take())
   }
 
-  @Test func `an authority that another one signed is an anchor by itself`() throws {
+  @Test func `an intermediate CA can be a trust anchor without its root`() throws {
     let server = try issue("server", by: intermediate)
     let client = try issue("client", by: intermediate)
     let trusted = tool.path("middle.crt")
@@ -95,7 +95,7 @@ import Testing
   }
 
   /// `openssl x509 -text` writes such files, and Windows editors write CRLF.
-  @Test func `a file of authorities may hold words, an expired one and CRLF`() throws {
+  @Test func `a CA bundle may contain comments, an expired CA and CRLF line endings`() throws {
     let now = Machine.wallTime().milliseconds
     let past = try CertificateAuthority.create(
       commonName: "middle", now: WallTime(milliseconds: now - 864_000_000), validity: .seconds(60))
@@ -125,7 +125,9 @@ import Testing
     ("extendedKeyUsage=serverAuth", false),
     ("keyUsage=critical,digitalSignature\nextendedKeyUsage=codeSigning", false),
   ])
-  func `what a client's certificate is good for`(_ extensions: String, _ isAccepted: Bool) throws {
+  func `only the extended key usage decides whether a client certificate is accepted`(
+    _ extensions: String, _ isAccepted: Bool
+  ) throws {
     _ = try tool.write("client.ext", Bytes(extensions + "\n"))
     try Self.check(
       tool.run([
@@ -155,7 +157,9 @@ import Testing
     ["pkcs8", "-topk8", "-in", "middle.key", "-out", "locked.key", "-passout", "pass:secret"],
     ["ec", "-aes128", "-in", "middle.key", "-out", "locked.key", "-passout", "pass:secret"],
   ])
-  func `an encrypted key is refused by name wherever keys are read`(_ arguments: [String]) throws {
+  func `every key loader rejects an encrypted key with an error that names the file`(
+    _ arguments: [String]
+  ) throws {
     try Self.check(tool.run(arguments))
     let path = tool.path("locked.key")
     let locked = CryptoError.encryptedKey(path: path)

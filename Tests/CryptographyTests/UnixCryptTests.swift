@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct `A crypt hash` {
   @Test(arguments: ["-1", "-apr1", "-5", "-6"])
-  func `of openssl matches only its password`(format: String) throws {
+  func `a hash that openssl created matches only its own password`(format: String) throws {
     var random = PRNG(seed: 1)
     for length in [1, 15, 16, 17, 32, 33, 64, 65, 200] {
       let password = String(

@@ -16,7 +16,7 @@ import Testing
   func bytes(_ hex: String) throws -> Bytes { try #require(Hex.decode(hex.filter { $0 != " " })) }
   func name(_ text: String) throws -> DomainName { try #require(DomainName(text)) }
 
-  @Test func `a response has the bytes that another implementation gives it`() throws {
+  @Test func `a response is encoded byte for byte as dnspython encodes it`() throws {
     let edge = try name("edge.Example.test")
     let soa = try RecordData.soa(
       server: name("ns.Example.test"), mailbox: name("root.Example.test"), negativeSeconds: 9)
@@ -34,7 +34,7 @@ import Testing
     #expect(try DNSMessage(decoding: bytes(Self.response)) == response)
   }
 
-  @Test func `only the loss of answers is a truncation`() throws {
+  @Test func `a response is marked as truncated only if answer records are dropped`() throws {
     let query = try DNSMessage(decoding: bytes(Self.query))
     let owner = try name("WwW.Example.test")
     let many = (0..<40).map { ResourceRecord(owner, ttlSeconds: 1, .a(IPv4Address(bits: $0))) }
@@ -48,7 +48,7 @@ import Testing
     #expect(lean == query.response(Answer(.noError, records: [many[0]])))
   }
 
-  @Test func `name servers behind an answer are dropped, and those of a referral are needed`()
+  @Test func `authority records are dropped from a large answer, but required in a referral`()
     throws
   {
     let query = try DNSMessage(decoding: bytes(Self.query))
@@ -63,7 +63,7 @@ import Testing
     #expect(try sent(Answer(.noError, authorities: servers)).flags.contains(.truncated))
   }
 
-  @Test func `the target of an SRV record is written out`() throws {  // RFC 2782
+  @Test func `the target of an SRV record is not compressed`() throws {  // RFC 2782
     let target = try name("a")
     let data = RecordData.srv(priority: 1, weight: 2, port: 3, target: target)
     let answer = Answer(.noError, records: [ResourceRecord(target, ttlSeconds: 0, data)])
@@ -71,7 +71,7 @@ import Testing
     #expect(Hex.encode(encoded).hasSuffix("0009000100020003016100"))
   }
 
-  @Test func `malformed messages are refused`() throws {  // RFC 9267
+  @Test func `malformed messages are rejected`() throws {  // RFC 9267
     let (question, opt) = ("0001 0000 0000 0000", "00 0029 0200 00000000 0000")
     let table: [(String, DNSError)] = [
       (question + "c00c", .badPointer(offset: 12)),
@@ -90,7 +90,7 @@ import Testing
     }
   }
 
-  @Test func `a mutated message is refused, or survives being written and read`() throws {
+  @Test func `a mutated message is either rejected or survives a round trip`() throws {
     var random = PRNG(seed: 53)
     let samples = try [Self.query, Self.response].map { try bytes($0).array }
     var readCount = 0
@@ -112,7 +112,7 @@ import Testing
     #expect(readCount > 2000)
   }
 
-  @Test func `names are compared by whole labels, and have limits`() throws {
+  @Test func `names are compared by complete labels, and have length limits`() throws {
     #expect(
       try name("Web.Cluster.LOCAL.").relativeName(in: name("cluster.local"))?.labels == ["web"])
     #expect(try name("x\u{7}cluster.local").relativeName(in: name("cluster.local")) == nil)
@@ -124,7 +124,7 @@ import Testing
     }
   }
 
-  @Test func `a stream yields its messages wherever it is cut`() throws {
+  @Test func `a TCP stream yields the same messages however it is split`() throws {
     let stream = try bytes("0002 6162 0000 0001 63 0005 64")
     for cut in 0...stream.count {
       var (frames, found) = (DNSFrames(), [String]())

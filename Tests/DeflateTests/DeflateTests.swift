@@ -33,7 +33,7 @@ import Testing
     return parts
   }
 
-  @Test func `of zlib are read however they are cut`() throws {
+  @Test func `streams from zlib are inflated however they are split`() throws {
     let cases: [(String, DeflateFraming)] = [
       ("pack(level=0)", .zlib()), ("pack(level=9, wbits=-15)", .raw),
       ("pack(strategy=zlib.Z_FIXED)", .zlib()), ("pack(strategy=zlib.Z_HUFFMAN_ONLY)", .zlib()),
@@ -53,7 +53,7 @@ import Testing
     }
   }
 
-  @Test func `of ours are read by zlib, and each part at once`() throws {
+  @Test func `zlib inflates the deflater's streams, and each part immediately`() throws {
     let cases: [(String, DeflateFraming, [Bytes])] = [
       ("unpack(wbits=31)", .gzip, [Self.mixture]), ("unpack()", .zlib(), []),
       ("unpack(wbits=-15)", .raw, [Bytes([UInt8](repeating: 0, count: 200_000))]),
@@ -72,7 +72,7 @@ import Testing
     }
   }
 
-  @Test func `of ours are about as short as zlib's fastest`() throws {
+  @Test func `the deflater's output is at most 10% larger than that of zlib level 1`() throws {
     for sample in [Self.objects, Self.mixture] {
       var deflater = Deflater(.zlib())
       let size = deflater.deflate(sample, isLast: true).count
@@ -81,13 +81,13 @@ import Testing
     }
   }
 
-  @Test func `keep codes complete and within fifteen bits, however unequal the counts`() {
+  @Test func `prefix codes are complete and at most 15 bits long, even for skewed counts`() {
     let lengths = PrefixCode(counts: (0..<30).map { 1 << $0 }).lengths
     #expect(lengths.allSatisfy { (1...15).contains($0) })
     #expect(lengths.map { 32_768 >> $0 }.reduce(0, +) == 32_768)
   }
 
-  @Test func `that are broken say how`() throws {
+  @Test func `a corrupt stream fails with an error that identifies the problem`() throws {
     let cases: [(String, DeflateFraming, InflateError)] = [
       ("789d", .zlib(), .badHeader), ("1f8c08", .gzip, .badHeader), ("07", .raw, .badBlock),
       ("78bb00000002", Self.withDictionary, .dictionaryMismatch), ("0101000000", .raw, .badBlock),
@@ -100,7 +100,7 @@ import Testing
     }
   }
 
-  @Test func `that are damaged at random never trap and never yield other bytes`() throws {
+  @Test func `a randomly corrupted stream never crashes or yields wrong bytes`() throws {
     let text = Self.objects.prefix(1_000)
     let packed = try Zlib.evaluate("pack(wbits=31)", data: text).array
     var random = PRNG(seed: 3)

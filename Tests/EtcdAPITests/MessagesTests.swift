@@ -4,7 +4,7 @@ import Protobuf
 import Testing
 
 @Suite struct `The etcd messages` {
-  @Test func `a member of a oneof is written even when it is zero`() throws {
+  @Test func `a member of a oneof is encoded even when it is zero`() throws {
     // Compare{target: CREATE, key: "k", create_revision: 0}: the compare of every create in
     // Kubernetes. Fields 2, 3 and 5.
     let compare = Compare(target: .create, key: "k", targetUnion: .createRevision(0))
@@ -12,13 +12,13 @@ import Testing
     #expect(try Compare(decoding: compare.encoded) == compare)
   }
 
-  @Test func `an enum's unknown number is kept`() throws {
+  @Test func `an unknown enum number is preserved`() throws {
     let request = try RangeRequest(decoding: Bytes([0x28, 0x09]))
     #expect(request.sortOrder == .unrecognized(9))
     #expect(request.encoded == Bytes([0x28, 0x09]))
   }
 
-  @Test func `a deeply nested transaction is refused, not followed`() {
+  @Test func `a deeply nested transaction is rejected`() {
     var encoded = Bytes()
     for _ in 0..<10_000 {
       var operation = ByteBuffer()
@@ -30,7 +30,7 @@ import Testing
     #expect(throws: ProtobufError.self) { try TxnRequest(decoding: encoded) }
   }
 
-  @Test func `paths name package, service and method`() {
+  @Test func `a method path consists of the package, service and method names`() {
     #expect(MethodPath.range.rawValue == "/etcdserverpb.KV/Range")
     #expect(MethodPath.lockLock.rawValue == "/v3lockpb.Lock/Lock")
     #expect(MethodPath.healthCheck.rawValue == "/grpc.health.v1.Health/Check")

@@ -5,7 +5,7 @@ import Protobuf
 import Testing
 
 /// Messages that Google's protobuf library encoded (Fixtures/etcd-messages/generate.py).
-@Suite struct `Messages from Google's library` {
+@Suite struct `Messages from Google's protobuf library` {
   private struct Vector: CustomStringConvertible {
     let name: String
     let bytes: Bytes
@@ -23,7 +23,7 @@ import Testing
     }
   }
 
-  @Test func `are read, and written back byte for byte`() throws {
+  @Test func `are decoded, and encoded again byte for byte`() throws {
     let vectors = try vectors()
     #expect(Set(vectors.map(\.name)) == Set(messageTypes.keys))
     for vector in vectors {
@@ -34,7 +34,7 @@ import Testing
     }
   }
 
-  @Test func `mutated ones never trap, and what is read is written back the same`() throws {
+  @Test func `mutated messages never crash, and those that decode also round-trip`() throws {
     var random = PRNG(seed: 3)
     var read = 0
     for vector in try vectors() where !vector.bytes.isEmpty {
@@ -77,8 +77,8 @@ import Testing
 }
 
 /// Captured bytes: requests from etcdctl 3.4 and responses from etcd 3.4.
-@Suite struct `Messages off the wire` {
-  @Test func `etcd's answer to a get has its fields where they belong`() throws {
+@Suite struct `Captured messages` {
+  @Test func `etcd's response to a get is decoded into the correct fields`() throws {
     // `etcdctl get a -w protobuf` against etcd 3.4.23.
     let encodedResponse = try #require(
       Hex.decode(

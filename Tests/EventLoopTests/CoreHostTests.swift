@@ -29,8 +29,8 @@ private struct Echo: Core {
   }
 }
 
-@Suite struct `A core on a loop` {
-  @Test func `is stepped once for a turn and woken in time`() throws {
+@Suite struct `A core on an event loop` {
+  @Test func `is stepped once per loop iteration, and woken on time`() throws {
     let loop = try EventLoop()
     let host = CoreHost(Echo(), on: loop)
     var emitted: [String] = []
@@ -53,7 +53,7 @@ private struct Echo: Core {
     #expect(Machine.now() - began >= .milliseconds(40))
   }
 
-  @Test func `is woken at the earliest time that it asked for, and not once closed`() throws {
+  @Test func `is woken at the earliest requested time, and not after it is closed`() throws {
     let loop = try EventLoop()
     let host = CoreHost(Echo(), on: loop)
     var emitted: [String] = []

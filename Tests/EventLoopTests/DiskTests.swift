@@ -3,7 +3,7 @@ import EventLoop
 import Linux
 import Testing
 
-@Suite final class `The disk behind its thread` {
+@Suite final class `The disk thread` {
   private let root: String
   private let loop: EventLoop
   private let disk: DiskThread
@@ -44,7 +44,7 @@ import Testing
     return outcomes.list.last?.error
   }
 
-  @Test func `a created file is zeros that take up their space`() throws {
+  @Test func `a created file is filled with zeros and has its space allocated`() throws {
     #expect(
       run([.makeDirectory("wal"), .create("wal/a", size: 3 << 20), .syncDirectory("wal")]) == nil)
     #expect(try disk.size("wal/a") == 3 << 20)
@@ -54,7 +54,7 @@ import Testing
     #expect(bytes.count == 3 << 20 && bytes.array.allSatisfy { $0 == 0 })
   }
 
-  @Test func `writes land where they belong and survive a rename`() throws {
+  @Test func `writes are stored at their offsets and survive a rename`() throws {
     #expect(
       run([
         .create("a", size: 100), .write("a", offset: 10, "ten"), .write("a", offset: 98, "end+"),
@@ -69,7 +69,7 @@ import Testing
     #expect(try disk.read("b", offset: 102, count: 1).isEmpty)
   }
 
-  @Test func `a rename over a file that is in use leaves the new one`() throws {
+  @Test func `a rename over an open file replaces it with the new file`() throws {
     #expect(
       run([
         .create("a", size: 0), .write("a", offset: 0, "old"), .create("b", size: 0),
@@ -80,7 +80,7 @@ import Testing
     #expect(try disk.read("a", offset: 0, count: 10) == Bytes([0, 0]))
   }
 
-  @Test func `the first failure ends a submission and names the file`() throws {
+  @Test func `the first failure aborts a submission, and the error names the file`() throws {
     let error = run([
       .create("a", size: 1), .write("missing", offset: 0, "x"), .write("a", offset: 0, "never"),
     ])
@@ -90,13 +90,13 @@ import Testing
     #expect(try disk.read("a", offset: 0, count: 10) == "Z")
   }
 
-  @Test func `a full disk is no space`() throws {
+  @Test func `a full disk causes a noSpace error`() throws {
     // full(4): every write to it fails with ENOSPC.
     try Files.makeLink(root + "/full", to: "/dev/full")
     #expect(run([.write("full", offset: 0, "x")]) == .noSpace("full"))
   }
 
-  @Test func `a device that fails is the kernel's number`() throws {
+  @Test func `an I/O error is reported with the kernel's errno`() throws {
     // proc(5): address 0 of this process is unmapped, so access to it fails with EIO.
     try Files.makeLink(root + "/broken", to: "/proc/self/mem")
     #expect(
@@ -107,7 +107,7 @@ import Testing
     }
   }
 
-  @Test func `submissions are answered in order`() throws {
+  @Test func `submissions complete in order`() throws {
     #expect(run([.create("a", size: 0)]) == nil)
     for number in 1...500 {
       let byte = Bytes([UInt8(truncatingIfNeeded: number)])
@@ -120,7 +120,7 @@ import Testing
     #expect(try disk.size("a") == 501)
   }
 
-  @Test func `more files than are kept open still work`() throws {
+  @Test func `operations work on more files than the thread keeps open`() throws {
     let files = (0..<200).map { FilePath("f\($0)") }
     for file in files { #expect(run([.create(file, size: 0)]) == nil) }
     for (number, file) in files.enumerated() {
@@ -133,7 +133,7 @@ import Testing
     #expect(try disk.list("no/such/folder").isEmpty)
   }
 
-  @Test func `a folder of nothing is refused`() {
+  @Test func `a root directory that does not exist is rejected`() {
     #expect(throws: Errno.notFound) {
       _ = try DiskThread(root: self.root + "/nothing", loop: self.loop) { _, _ in }
     }

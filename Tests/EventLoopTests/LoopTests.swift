@@ -5,12 +5,12 @@ import Testing
 
 @testable import EventLoop
 
-@Suite struct `One loop` {
+@Suite struct `The event loop` {
   private func finishes(_ loop: EventLoop, _ isDone: () -> Bool) -> Bool {
     loop.run(atMost: .seconds(10), until: isDone)
   }
 
-  @Test func `timers fire in the order of their deadlines, equal ones as they were set`() throws {
+  @Test func `timers fire in deadline order, and equal deadlines in scheduling order`() throws {
     let loop = try EventLoop()
     var fired: [Int] = []
     loop.schedule(after: .milliseconds(30)) { fired.append(3) }
@@ -27,7 +27,7 @@ import Testing
     #expect(fired == Array(0..<100))
   }
 
-  @Test func `a timer does not fire early, nor after it was cancelled`() throws {
+  @Test func `a timer does not fire early, or after it is cancelled`() throws {
     let loop = try EventLoop()
     var firedAt: Instant?
     var hasCancelledTimerFired = false
@@ -42,7 +42,7 @@ import Testing
     #expect(loop.timerCount == 0)
   }
 
-  @Test func `cancelled timers leave no heap behind`() {
+  @Test func `cancelled timers do not accumulate in the heap`() {
     var queue = TimerQueue()
     var fired: [Int] = []
     let kept = queue.add(Instant(nanoseconds: 1_000_000)) { fired.append(1) }
@@ -61,7 +61,7 @@ import Testing
     #expect(!isStillSet)
   }
 
-  @Test func `a repeating timer keeps its rate and stops`() throws {
+  @Test func `a repeating timer keeps its rate, and stops when it is cancelled`() throws {
     let loop = try EventLoop()
     var count = 0
     let start = Machine.now()
@@ -72,7 +72,7 @@ import Testing
     #expect(loop.timerCount == 0)
   }
 
-  @Test func `a turn's phases run in order`() throws {
+  @Test func `the phases of a loop iteration run in order`() throws {
     let loop = try EventLoop()
     var events: [String] = []
     loop.onEveryIterationEnd { if loop.iterationCount == 1 { events.append("hook 1") } }
@@ -96,7 +96,7 @@ import Testing
       ])
   }
 
-  @Test func `work submitted by other threads arrives once, in each thread's order`() throws {
+  @Test func `work submitted by other threads runs once, in each thread's order`() throws {
     let loop = try EventLoop()
     let received = Shared<[Int: [Int]]>([:])
     for thread in 0..<4 {
@@ -111,7 +111,7 @@ import Testing
     for thread in 0..<4 { #expect(received.change { $0[thread] } == Array(0..<5000)) }
   }
 
-  @Test func `a sleeping loop wakes for another thread`() throws {
+  @Test func `a sleeping loop wakes up when another thread submits work`() throws {
     let loop = try EventLoop()
     let isOnLoop = Shared<Bool?>(nil)
     try Thread.start(name: "sender") {
@@ -123,7 +123,8 @@ import Testing
     #expect(isOnLoop.change { $0 } == true)
   }
 
-  @Test func `work that submits work without end leaves the descriptors their turn`() throws {
+  @Test func `work that endlessly submits more work does not starve timers and descriptors`() throws
+  {
     let loop = try EventLoop()
     var isRunning = true
     var rounds = 0
@@ -148,7 +149,7 @@ import Testing
     #expect(finishes(loop) { isDone })
   }
 
-  @Test func `another thread's touch traps`() async {
+  @Test func `using the loop from another thread traps`() async {
     await #expect(processExitsWith: .failure) {
       let loop = try EventLoop()
       let isDone = Shared(false)
@@ -160,7 +161,7 @@ import Testing
     }
   }
 
-  @Test func `a source is told again while it does not read`() throws {
+  @Test func `a source is notified repeatedly while it does not read`() throws {
     let loop = try EventLoop()
     let pipe = try Pipe()
     try pipe.writer.write("x")
@@ -173,7 +174,7 @@ import Testing
     loop.deregister(pipe.reader.rawValue)
   }
 
-  @Test func `signals to the loop's thread are its events`() throws {
+  @Test func `signals to the loop's thread are delivered as events`() throws {
     let loop = try EventLoop()
     var received: [Signal] = []
     let source = try SignalSource([.user1, .user2], loop: loop) { received.append($0) }
@@ -184,7 +185,7 @@ import Testing
     source.close()
   }
 
-  @Test func `the end of a process is an event`() throws {
+  @Test func `the exit of a process is delivered as an event`() throws {
     let loop = try EventLoop()
     let process = try Process.spawn(ProcessSpecification("/bin/sleep", ["100"]))
     var hasExited = false
@@ -195,7 +196,7 @@ import Testing
     #expect(try process.wait() == .killed(.kill))
   }
 
-  @Test func `a child's output comes in parts and ends`() throws {
+  @Test func `a child's output is delivered in chunks, followed by end of file`() throws {
     let loop = try EventLoop()
     let pipe = try Pipe()
     var specification = ProcessSpecification("/bin/sh", ["-c", "echo one; echo two"])
@@ -213,7 +214,7 @@ import Testing
     #expect(try process.wait() == .exited(code: 0))
   }
 
-  @Test func `offloaded work runs elsewhere and answers here`() throws {
+  @Test func `offloaded work runs on a worker thread, and completes on the loop`() throws {
     let loop = try EventLoop()
     let pool = try WorkerPool(threads: 3)
     var results: [Int] = []
@@ -231,7 +232,7 @@ import Testing
     #expect(wrongThreads == 0)
   }
 
-  @Test func `async code runs on the loop's thread to its end`() throws {
+  @Test func `async code runs to completion on the loop's thread`() throws {
     let loop = try EventLoop()
     let value = try loop.runBlocking {
       var sum = 0
@@ -246,7 +247,7 @@ import Testing
     #expect(throws: Errno.exists) { try loop.runBlocking { throw Errno.exists } }
   }
 
-  @Test func `an actor may live on the loop`() throws {
+  @Test func `an actor can use the loop as its executor`() throws {
     let loop = try EventLoop()
     let actor = LoopActor(loop)
     let count = try loop.runBlocking {

@@ -2,7 +2,7 @@ import Base
 import EventLoop
 import Testing
 
-@Suite struct `Patience with readers` {
+@Suite struct `Timeouts for slow readers` {
   private static let start = Instant(nanoseconds: 0)
 
   private static func progress(
@@ -13,7 +13,7 @@ import Testing
   }
 
   /// 10 MB at 5 kB/s, with a window that opens every 13 s.
-  @Test func `a reader that takes little is waited for as long as it takes it`() {
+  @Test func `a slow reader is not timed out while it makes progress`() {
     var watch = PeerProgressMonitor(at: Self.start)
     for second in 1...2000 {
       let confirmed = UInt64(second / 13 * 65_536)
@@ -23,7 +23,7 @@ import Testing
     }
   }
 
-  @Test func `a host that answers and takes nothing is given up after a minute`() {
+  @Test func `a peer that acknowledges but reads nothing is timed out after a minute`() {
     var watch = PeerProgressMonitor(at: Self.start)
     let stuck = Self.progress(70_000, waiting: 500_000)
     let end = (1...200).first { !watch.isPeerReading(stuck, at: Self.start + .seconds($0)) }
@@ -31,7 +31,7 @@ import Testing
     #expect(end == 61)
   }
 
-  @Test func `a host that leaves bytes on the line unanswered is gone`() {
+  @Test func `a peer that leaves in-flight bytes unacknowledged is considered dead`() {
     var watch = PeerProgressMonitor(Self.progress(70_000), at: Self.start)
     let silent = Self.progress(70_000, inFlight: 1_448, waiting: 500_000)
     let end = (1...200).first { !watch.isPeerReading(silent, at: Self.start + .seconds($0)) }

@@ -26,7 +26,7 @@ import Testing
     #expect(parts[0].wholeMatch(of: pattern) != nil)
   }
 
-  @Test func `lines below the minimum are not made`() {
+  @Test func `lines below the minimum level are not evaluated`() {
     var evaluated = 0
     func count() -> String {
       evaluated += 1
@@ -41,7 +41,7 @@ import Testing
     #expect(logged.count == 2 && evaluated == 2)
   }
 
-  @Test func `what came from outside cannot forge a line`() throws {
+  @Test func `untrusted input cannot forge a log line`() throws {
     let logged = lines { $0.warn("bad\nname", ["peer": "x\n2026 INFO \"fake\" \u{1B}[31m"]) }
     #expect(logged.count == 1)
     #expect(
@@ -50,7 +50,7 @@ import Testing
   }
 }
 
-@Suite struct `Metrics as Prometheus reads them` {
+@Suite struct `Metrics in the Prometheus format` {
   @Test func `families are sorted and typed`() {
     let registry = MetricsRegistry()
     let puts = registry.counter("b_total", help: "Bs.", labels: ["kind": "a\"\\\n"])
@@ -70,7 +70,7 @@ import Testing
         """)
   }
 
-  @Test func `a metric that is asked for twice is one`() {
+  @Test func `requesting a metric twice returns the same metric`() {
     let registry = MetricsRegistry()
     for _ in 1...2 {
       registry.counter("c", help: "C.", labels: ["verb": "POST"]).increment()
@@ -80,7 +80,7 @@ import Testing
     #expect(lines.contains("c{verb=\"POST\"} 2") && lines.contains("h_count 2"))
   }
 
-  @Test func `a histogram's buckets add up`() {
+  @Test func `a histogram's buckets are cumulative`() {
     let registry = MetricsRegistry()
     let seconds = registry.histogram("h_seconds", help: "H.", bounds: [0.1, 1])
     for value in [0.05, 0.1, 0.5, 7] { seconds.observe(value) }
@@ -98,7 +98,7 @@ import Testing
         """)
   }
 
-  @Test func `threads count together`() throws {
+  @Test func `a counter is correct under concurrent increments`() throws {
     let registry = MetricsRegistry()
     let counter = registry.counter("c", help: "")
     let loop = try EventLoop()
@@ -113,7 +113,7 @@ import Testing
       })
   }
 
-  @Test func `the process reports itself`() throws {
+  @Test func `the registry reports process metrics`() throws {
     let registry = MetricsRegistry()
     registry.addProcessMetrics()
     let lines = registry.render().split(separator: "\n").filter { !$0.hasPrefix("#") }
@@ -137,7 +137,7 @@ import Testing
     (4_107_542_399, "2100-02-28T23:59:59.000Z"), (-1, "1969-12-31T23:59:59.000Z"),
     (-62_135_596_800, "0001-01-01T00:00:00.000Z"), (253_402_300_799, "9999-12-31T23:59:59.000Z"),
   ])
-  func `seconds become a date`(_ seconds: Int64, _ text: String) {
+  func `seconds since the epoch are formatted as a date`(_ seconds: Int64, _ text: String) {
     #expect(CivilTime(WallTime(milliseconds: seconds * 1000)).description == text)
   }
 

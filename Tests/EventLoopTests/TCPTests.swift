@@ -37,7 +37,9 @@ import Testing
   }
 
   @Test(arguments: [SocketHost.loopbackV4, .loopbackV6])
-  func `bytes pass both ways, then both ends are told`(_ host: SocketHost) throws {
+  func `bytes flow in both directions, and both ends are notified of the close`(_ host: SocketHost)
+    throws
+  {
     let (client, server) = try pair(host)
     client.connection?.write("hello ")
     client.connection?.write("world")
@@ -53,7 +55,7 @@ import Testing
     #expect(server.reason == .local)
   }
 
-  @Test func `a side that has ended its output gets the last words, even while paused`() throws {
+  @Test func `a half-closed side receives the peer's final bytes even while paused`() throws {
     let (client, server) = try pair()
     client.connection?.drainsInputOnClose = true
     client.connection?.pauseReading()
@@ -68,7 +70,7 @@ import Testing
 
   /// As in Go's servers, `http://0.0.0.0:2379` and `http://[::]:2379` are equivalent.
   @Test(arguments: [SocketHost.anyV4, .anyV6])
-  func `a wildcard address takes clients of both families`(_ host: SocketHost) throws {
+  func `a wildcard address accepts clients of both families`(_ host: SocketHost) throws {
     var peers: [SocketAddress] = []
     let listener = try TCPListener(on: SocketAddress(host, port: 0), loop: loop) { _, peer in
       peers.append(peer)
@@ -86,7 +88,7 @@ import Testing
     listener.close()
   }
 
-  @Test func `a wildcard leaves the other family to who asks for it`() throws {
+  @Test func `a wildcard listener leaves the other family to a listener that requests it`() throws {
     let port = try freeAddress().port
     let all = ["0.0.0.0", "::", "::1"].compactMap { SocketHost($0) }.map {
       SocketAddress($0, port: port)
@@ -99,7 +101,7 @@ import Testing
     #expect(try first.localAddress() == all[0] && second.localAddress() == all[1])
   }
 
-  @Test func `writes of one turn are one segment`() throws {
+  @Test func `writes in one loop iteration are sent as one segment`() throws {
     let (client, server) = try pair()
     for number in 0..<100 { client.connection?.write(Bytes("\(number),")) }
     #expect(runUntil { !server.received.isEmpty })
@@ -107,7 +109,7 @@ import Testing
     #expect(server.received.text == (0..<100).map { "\($0)," }.joined())
   }
 
-  @Test func `what was written before connecting leaves afterwards`() throws {
+  @Test func `bytes written before connecting are sent afterwards`() throws {
     let server = Peer()
     let client = Peer()
     let listener = try TCPListener(on: SocketAddress(.loopbackV4, port: 0), loop: loop) {
@@ -128,7 +130,7 @@ import Testing
     listener.close()
   }
 
-  @Test func `a slow reader congests, and all arrives in order when it reads`() throws {
+  @Test func `a slow reader causes congestion, and then receives all bytes in order`() throws {
     let (client, server) = try pair(marks: TCPConnection.Watermarks(low: 1000, high: 100_000))
     server.connection?.pauseReading()
     var generator = PRNG(seed: 5)
@@ -152,7 +154,7 @@ import Testing
     #expect(runUntil { server.hasPeerClosed || server.reason != nil })
   }
 
-  @Test func `close sends everything first`() throws {
+  @Test func `close sends all pending output first`() throws {
     let (client, server) = try pair()
     let large = Bytes(Array(repeating: 42, count: 20_000_000))
     client.connection?.write(large)
@@ -179,7 +181,7 @@ import Testing
     #expect(client.reason == .peer)
   }
 
-  @Test func `a port in use is refused`() throws {
+  @Test func `listening on a port in use fails`() throws {
     let listener = try TCPListener(on: SocketAddress(.loopbackV4, port: 0), loop: loop) { _, _ in }
     let address = listener.address
     #expect(throws: Errno.addressInUse) {
@@ -188,7 +190,7 @@ import Testing
     listener.close()
   }
 
-  @Test func `nobody listening is connection refused`() throws {
+  @Test func `connecting without a listener fails with connection refused`() throws {
     let address = try freeAddress()
     let client = Peer()
     client.connection = try TCPConnection(
@@ -198,7 +200,7 @@ import Testing
     #expect(!client.hasConnected)
   }
 
-  @Test func `a connect that takes too long is given up`() throws {
+  @Test func `a slow connection attempt times out`() throws {
     // A listener with a full queue drops SYNs (tcp(7)), and this one never accepts.
     let socket = try Socket.listen(on: SocketAddress(.loopbackV4, port: 0), backlog: 0)
     let address = try socket.localAddress()
@@ -215,7 +217,7 @@ import Testing
     withExtendedLifetime(socket.rawValue) {}
   }
 
-  @Test func `abort within a call is told after it`() throws {
+  @Test func `an abort inside a callback is reported after the callback returns`() throws {
     let (client, server) = try pair()
     server.onReceive = {
       server.connection?.abort()

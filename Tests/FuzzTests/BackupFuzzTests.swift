@@ -22,7 +22,9 @@ private struct Cipher: BackupCipher {
 }
 
 @Suite struct `Damaged backup archives` {
-  @Test(arguments: fuzzSeeds) func `are refused or give the original entries`(seed: UInt64) throws {
+  @Test(arguments: fuzzSeeds) func `a damaged archive is rejected or yields the original entries`(
+    seed: UInt64
+  ) throws {
     var mutation = Mutation(seed: seed)
     let manifest = BackupManifest(
       version: "1", created: WallTime(milliseconds: 1), cluster: "a", host: "h", directory: "/d",

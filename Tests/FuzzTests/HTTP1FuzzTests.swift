@@ -16,7 +16,7 @@ import Testing
       + "3\r\nabc\r\n0\r\n\r\nHTTP/1.0 200 OK\r\nConnection: close\r\n\r\nuntil the end").utf8)
 
   @Test(arguments: fuzzSeeds)
-  func `gives the same events however it is cut`(seed: UInt64) {
+  func `the parser yields the same events however the input is split`(seed: UInt64) {
     var mutation = Mutation(seed: seed)
     for _ in 0..<20 {
       let request = mutation.damage(Self.requests)
@@ -52,7 +52,7 @@ import Testing
 
 @Suite struct `Damaged gRPC and URLs` {
   @Test(arguments: fuzzSeeds)
-  func `messages come out alike however they are cut, or a status does`(seed: UInt64) {
+  func `gRPC input yields the same messages or status however it is split`(seed: UInt64) {
     var mutation = Mutation(seed: seed)
     for _ in 0..<20 {
       var valid: [UInt8] = []
@@ -87,7 +87,7 @@ import Testing
   }
 
   @Test(arguments: fuzzSeeds)
-  func `texts are read or refused`(seed: UInt64) {
+  func `damaged text is parsed or rejected`(seed: UInt64) {
     var mutation = Mutation(seed: seed)
     let url = Array("https://[::1]:2379/v3/kv/put?a=b#c".utf8)
     for _ in 0..<50 {

@@ -102,21 +102,21 @@ enum Conversation {
   }
 
   @Test(arguments: fuzzSeeds)
-  func `at a server ends in events or one error, however it is cut`(seed: UInt64) {
+  func `a server yields the same events or one error however the input is split`(seed: UInt64) {
     var mutation = Mutation(seed: seed)
     let conversation = mutation.damage(Conversation.client(&mutation.random))
     check(conversation, .server, &mutation)
   }
 
   @Test(arguments: fuzzSeeds)
-  func `at a client ends in events or one error, however it is cut`(seed: UInt64) {
+  func `a client yields the same events or one error however the input is split`(seed: UInt64) {
     var mutation = Mutation(seed: seed)
     let conversation = mutation.damage(Conversation.server(&mutation.random))
     check(conversation, .client, &mutation)
   }
 
   @Test(arguments: fuzzSeeds)
-  func `random frames at either end`(seed: UInt64) {
+  func `both ends handle random frames`(seed: UInt64) {
     var mutation = Mutation(seed: seed)
     let start = Array("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8)
     let settings: [UInt8] = [0, 0, 0, 4, 0, 0, 0, 0, 0]
@@ -197,7 +197,9 @@ enum Conversation {
 
 @Suite struct `Damaged header blocks` {
   @Test(arguments: fuzzSeeds)
-  func `decode to a section or an error, and the table keeps its bound`(seed: UInt64) {
+  func `a damaged block yields a section or an error, and the table stays within its limit`(
+    seed: UInt64
+  ) {
     var mutation = Mutation(seed: seed)
     var decoder = HPACKDecoder(listBytesMax: 65_536)
     for _ in 0..<200 {
@@ -219,7 +221,7 @@ enum Conversation {
   }
 
   @Test(arguments: fuzzSeeds)
-  func `that are whole come back as they were`(seed: UInt64) throws {
+  func `undamaged blocks decode to the original fields`(seed: UInt64) throws {
     var mutation = Mutation(seed: seed)
     var decoder = HPACKDecoder(listBytesMax: 65_536)
     for _ in 0..<100 {

@@ -66,7 +66,7 @@ struct Mutation {
     return Int(bytes[0]) << 16 | Int(bytes[1]) << 8 | Int(bytes[2]) > bytes.count - 9
   }
 
-  @Test func `finds a planted overrun`() {
+  @Test func `the fuzzer finds a deliberate buffer overrun`() {
     let valid: [UInt8] = [0, 0, 3, 0, 0, 0, 0, 0, 1, 7, 7, 7]
     #expect(!overruns(valid))
     let found = (0..<50).filter { seed in
@@ -76,7 +76,7 @@ struct Mutation {
     #expect(found.count > 5)
   }
 
-  @Test func `leaves some inputs whole`() {
+  @Test func `the fuzzer leaves some inputs unchanged`() {
     let unchanged = (0..<100).filter { seed in
       var mutation = Mutation(seed: UInt64(seed))
       return mutation.damage([1, 2, 3, 4, 5, 6, 7, 8]) == [1, 2, 3, 4, 5, 6, 7, 8]

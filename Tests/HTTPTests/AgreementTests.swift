@@ -60,9 +60,9 @@ func printed(_ fields: some Sequence<HeaderField>) -> String {
   fields.map { Hex.encode($0.name) + ":" + Hex.encode($0.value) }.joined(separator: " ")
 }
 
-@Suite struct `Agreement with hpack` {
+@Suite struct `Interoperability with Python hpack` {
   @Test(arguments: 1...4)
-  func `blocks of its encoder decode to its fields`(seed: Int) throws {
+  func `blocks encoded by hpack decode to the original fields`(seed: Int) throws {
     let peer = try PythonHTTP2Peer("encode", seed: seed)
     let lines = try peer.readLines()
     #expect(peer.failureMessage() == "")
@@ -77,7 +77,7 @@ func printed(_ fields: some Sequence<HeaderField>) -> String {
   }
 
   @Test(arguments: 1...4)
-  func `our blocks decode to our fields`(seed: Int) throws {
+  func `hpack decodes Keelson's blocks to the original fields`(seed: Int) throws {
     var random = PRNG(seed: UInt64(seed))
     let lists = (0..<200).map { _ in Exchange.fields(&random) }
     let peer = try PythonHTTP2Peer("decode", seed: seed)
@@ -121,9 +121,9 @@ struct Exchange {
   }
 }
 
-@Suite struct `Agreement with h2` {
+@Suite struct `Interoperability with Python h2` {
   @Test(arguments: 1...6)
-  func `its client gets from our server what it sent`(seed: Int) throws {
+  func `an h2 client receives its data back from Keelson's server`(seed: Int) throws {
     let peer = try PythonHTTP2Peer("client", seed: seed)
     var connection = HTTP2Connection(role: .server)
     var events: [HTTP2Event] = []
@@ -170,7 +170,7 @@ struct Exchange {
   }
 
   @Test(arguments: 1...6)
-  func `its server gives our client back what we sent`(seed: Int) throws {
+  func `Keelson's client receives its data back from an h2 server`(seed: Int) throws {
     let peer = try PythonHTTP2Peer("server", seed: seed)
     var random = PRNG(seed: UInt64(seed))
     var connection = HTTP2Connection(role: .client)

@@ -90,7 +90,9 @@ import Testing
       bytes: frame(1, flags: 0x4, stream: 1, [0x80]), error: .compression(.badIndex(0)),
       code: .compressionError),
   ])
-  func `end with GOAWAY where a peer breaks a rule of the connection`(violation: Violation) throws {
+  func `a connection-level protocol violation ends the connection with GOAWAY`(violation: Violation)
+    throws
+  {
     var server = ServerUnderTest()
     server.receive(violation.bytes)
     #expect(server.failure == violation.error)
@@ -103,7 +105,7 @@ import Testing
     #expect(try server.sent().isEmpty)
   }
 
-  @Test func `begin with the preface and SETTINGS`() throws {
+  @Test func `a connection must start with the preface and SETTINGS`() throws {
     for start in [Array("GET / HTTP/1.1\r\n".utf8), preface + frame(6, [0, 0, 0, 0, 0, 0, 0, 0])] {
       var connection = HTTP2Connection(role: .server)
       var events: [HTTP2Event] = []
@@ -112,7 +114,7 @@ import Testing
     }
   }
 
-  @Test func `announce our limits and open the connection's window`() throws {
+  @Test func `a connection advertises its limits and opens its window`() throws {
     var connection = HTTP2Connection(role: .server)
     var events: [HTTP2Event] = []
     let sent = try frames(connection.takeOutput(into: &events))
@@ -124,7 +126,7 @@ import Testing
     #expect(sent[1].payload == bigEndian((4 << 20) - 65_535))
   }
 
-  @Test func `are read the same however the bytes are cut`() throws {
+  @Test func `a connection yields the same events however the input is split`() throws {
     let conversation =
       Self.open + frame(0, stream: 1, Array("hello".utf8))
       + frame(0, flags: 0x9, stream: 1, [2] + Array("!".utf8) + [0, 0])
@@ -146,7 +148,7 @@ import Testing
     }
   }
 
-  @Test func `answer SETTINGS and PING and ignore unknown frames`() throws {
+  @Test func `a connection acknowledges SETTINGS and PING and ignores unknown frames`() throws {
     var server = ServerUnderTest()
     server.receive(frame(4, [0, 9, 1, 2, 3, 4]) + frame(0xEE, stream: 5, [1, 2]))
     server.receive(frame(6, Array("pingpong".utf8)))
@@ -158,7 +160,7 @@ import Testing
     #expect(server.events.isEmpty)
   }
 
-  @Test func `GOAWAY refuses later streams and serves those open`() throws {
+  @Test func `after GOAWAY, new streams are rejected and open streams are served`() throws {
     var server = ServerUnderTest()
     server.receive(Self.open)
     server.connection.goAway(.noError)
@@ -174,7 +176,7 @@ import Testing
     #expect(server.connection.isDrained)
   }
 
-  @Test func `a client takes no server's leave to push, RFC 9113 6.5.2`() {
+  @Test func `a client rejects a server's ENABLE_PUSH of 1, RFC 9113 6.5.2`() {
     var client = HTTP2Connection(role: .client)
     var events: [HTTP2Event] = []
     client.receive(Bytes(frame(4, [0, 2, 0, 0, 0, 0])), into: &events)
@@ -183,7 +185,7 @@ import Testing
     #expect(events == [.failed(.badSetting(identifier: 2, value: 1))])
   }
 
-  @Test func `a client learns which calls a GOAWAY has lost`() throws {
+  @Test func `a client reports the calls that a GOAWAY left unprocessed`() throws {
     var client = HTTP2Connection(role: .client)
     var events: [HTTP2Event] = []
     client.receive(Bytes(emptySettings), into: &events)
@@ -202,7 +204,7 @@ import Testing
 }
 
 @Suite struct `Abuse of a connection` {
-  @Test func `streams reset as fast as they are opened end it`() {
+  @Test func `rapid stream resets end the connection`() {
     var server = ServerUnderTest()
     for number in 0..<3000 where server.failure == nil {
       let stream = UInt32(2 * number + 1)
@@ -212,7 +214,7 @@ import Testing
     #expect(server.failure == .abuse(.rapidReset))
   }
 
-  @Test func `as many resets spread over seconds are fine`() {
+  @Test func `the same number of resets over several seconds is allowed`() {
     var server = ServerUnderTest()
     for number in 0..<6000 {
       if number % 1000 == 0 { server.connection.replenish() }
@@ -228,7 +230,7 @@ import Testing
     frame(6, [0, 0, 0, 0, 0, 0, 0, 0]), frame(4), frame(2, stream: 1, [0, 0, 0, 0, 1]),
     frame(0, stream: 1), frame(0xEE), frame(8, [0, 0, 0, 1]),
   ])
-  func `control frames without work end it`(flood: [UInt8]) {
+  func `a flood of control frames ends the connection`(flood: [UInt8]) {
     var server = ServerUnderTest()
     server.receive(frame(1, flags: 0x4, stream: 1, postBlock))
     for _ in 0..<20_000 where server.failure == nil { server.receive(flood) }
@@ -238,7 +240,7 @@ import Testing
   /// Go's client sends two WINDOW_UPDATEs for each read of 4 KiB, and may read later than it
   /// receives.
   @Test(arguments: [1, 64])
-  func `who reads 4 KiB at a time may read as much as he likes`(lag: Int) throws {
+  func `a client that reads 4 KiB at a time is not treated as abusive`(lag: Int) throws {
     var server = ServerUnderTest(settings: frame(4, [0, 4, 0x40, 0, 0, 0]))
     server.receive(frame(8, bigEndian(1 << 30)))
     server.receive(frame(1, flags: 0x5, stream: 1, postBlock))
@@ -257,7 +259,7 @@ import Testing
     #expect(server.failure == nil)
   }
 
-  @Test func `a peer that never reads its answers is cut off`() {
+  @Test func `a peer that never reads its responses is disconnected`() {
     var limits = HTTP2Limits()
     limits.controlFramesMax = .max / 2
     var server = ServerUnderTest(limits: limits)
@@ -268,7 +270,7 @@ import Testing
   }
 
   @Test(arguments: [0, 2000])
-  func `a header block without end ends it`(size: Int) {
+  func `an endless header block ends the connection`(size: Int) {
     var server = ServerUnderTest()
     server.receive(frame(1, stream: 1, postBlock))
     let part = frame(9, stream: 1, [UInt8](repeating: 0x82, count: size))
@@ -276,7 +278,7 @@ import Testing
     #expect(server.failure == .abuse(.headerFlood))
   }
 
-  @Test func `a header section over the limit ends its stream with no harm to others`() throws {
+  @Test func `oversized headers end their stream without affecting others`() throws {
     var server = ServerUnderTest()
     server.receive(frame(1, flags: 0x4, stream: 1, postBlock))
     // This field enters the HPACK table, which must stay in sync even if the section is rejected.
@@ -299,7 +301,7 @@ import Testing
     #expect(try server.sent().contains { $0.type == 1 && $0.stream == 3 })
   }
 
-  @Test func `stream errors without end end it`() {
+  @Test func `too many stream errors end the connection`() {
     var server = ServerUnderTest()
     for number in 0..<2000 where server.failure == nil {
       server.receive(frame(1, flags: 0x5, stream: UInt32(2 * number + 1), [0x82]))

@@ -2,19 +2,19 @@ import Base
 import HTTP
 import Testing
 
-@Suite struct `A request to an outside server` {
+@Suite struct `A request to an external server` {
   private func follow(_ method: Bytes, _ status: Int, to location: Bytes) throws -> ExternalRequest?
   {
     try ExternalRequest(method, URL("https://a.test/x"), fields: ["authorization": "secret"])
       .redirected(by: StatusCode(rawValue: .init(status)), fields: ["location": location])
   }
 
-  @Test func `names the host as curl does, and has a user agent`() throws {
+  @Test func `the request sets Host as curl does, and a User-Agent`() throws {
     let fields = try ExternalRequest("GET", URL("https://a.test/x")).fields
     #expect(fields["host"] == "a.test" && fields["user-agent"]?.hasPrefix("keelson/") == true)
   }
 
-  @Test func `resolves a relative redirect as the examples of RFC 3986 do`() throws {
+  @Test func `relative redirects resolve as in the examples of RFC 3986`() throws {
     let examples = [
       "g": "/b/c/g", "./g/": "/b/c/g/", "?y": "/b/c/d;p?y", "..": "/b/",
       "../g?y/../x": "/b/g?y/../x",
@@ -25,7 +25,7 @@ import Testing
     }
   }
 
-  @Test func `sends credentials only to the server that they are for`() throws {
+  @Test func `credentials are sent only to the original server`() throws {
     let targets: [Bytes: Bool] = [
       "/y": true, "https://a.test:443/": true, "https://a.test:8443/": false, "//b.test/": false,
     ]
@@ -34,7 +34,7 @@ import Testing
     }
   }
 
-  @Test func `never loses its body or its encryption, and stops in a loop`() throws {
+  @Test func `a redirect never drops the body or TLS, and a redirect loop ends`() throws {
     #expect(try follow("POST", 302, to: "/y") == nil && follow("GET", 302, to: "/y") != nil)
     #expect(throws: ExternalRequest.RedirectError.unencrypted(authority: "a.test")) {
       try follow("GET", 301, to: "http://a.test/")

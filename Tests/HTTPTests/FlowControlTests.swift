@@ -25,7 +25,9 @@ import Testing
     frames.filter { $0.type == 0 }.reduce(0) { $0 + $1.payload.count }
   }
 
-  @Test func `a stream's window holds back its data and an update releases just as much`() throws {
+  @Test func `a stream's window limits its data, and an update releases exactly that amount`()
+    throws
+  {
     var server = try Self.server(streams: 1, window: 10)
     server.connection.sendData(stream: 1, Bytes("0123456789abcdef"), endStream: true)
     #expect(
@@ -43,8 +45,7 @@ import Testing
     #expect(server.connection.openStreams == 0)
   }
 
-  @Test func `the connection's window is shared and other streams' windows do not raise it`() throws
-  {
+  @Test func `the connection's window is shared and is not raised by stream windows`() throws {
     var server = try Self.server(streams: 2, window: 1 << 20)
     for stream: UInt32 in [1, 3] {
       server.connection.sendData(
@@ -72,8 +73,7 @@ import Testing
     #expect(Self.dataBytes(try server.sent()) == 1)
   }
 
-  @Test func `an initial window that would lift a stream beyond 2^31-1 ends the connection`() throws
-  {
+  @Test func `an initial window that overflows a stream's window ends the connection`() throws {
     var server = try Self.server(streams: 1, window: 100)
     server.receive(frame(8, stream: 1, bigEndian(0x7FFF_FFFF - 100)))
     #expect(server.failure == nil)
@@ -81,7 +81,7 @@ import Testing
     #expect(server.failure == .flowControl)
   }
 
-  @Test func `streams take turns, one frame each`() throws {
+  @Test func `streams are served round-robin, one frame each`() throws {
     var server = try Self.server(streams: 3, window: 1 << 20)
     server.receive(frame(8, bigEndian(1 << 20)))
     for stream: UInt32 in [1, 3, 5] {
@@ -92,7 +92,7 @@ import Testing
     #expect(order == [1, 3, 5, 1, 3, 5, 1, 3, 5])
   }
 
-  @Test func `an answer waits for at most one frame of every other stream`() throws {
+  @Test func `a response waits for at most one frame of every other stream`() throws {
     var server = try Self.server(streams: 3, window: 1 << 24)
     server.receive(frame(8, bigEndian(1 << 24)))
     let megabytes = Bytes([UInt8](repeating: 1, count: 4 << 20))
@@ -121,7 +121,7 @@ import Testing
     #expect(server.connection.pendingBytes(stream: 1) <= 64 << 10)
   }
 
-  @Test func `trailers stay behind queued data and may overtake no byte of it`() throws {
+  @Test func `trailers are sent only after all queued data`() throws {
     var server = try Self.server(streams: 1, window: 8)
     server.connection.sendMessage(stream: 1, Bytes("0123456789"))
     server.connection.sendStatus(stream: 1, .ok)
@@ -132,7 +132,7 @@ import Testing
     #expect(rest[1].flags == 0x5)
   }
 
-  @Test func `queued messages of all sizes come out whole and in order`() throws {
+  @Test func `queued messages of all sizes are sent complete and in order`() throws {
     var server = try Self.server(streams: 1, window: 0)
     var expected: [UInt8] = []
     for size in [0, 1, 16_383, 16_384, 40_000, 5] {
@@ -187,7 +187,7 @@ import Testing
     #expect(server.events.last == .reset(stream: 1, .flowControlError))
   }
 
-  @Test func `a peer that overruns the connection's window is cut off`() throws {
+  @Test func `a peer that exceeds the connection's window is disconnected`() throws {
     var limits = HTTP2Limits()
     limits.connectionWindow = 65_535
     limits.frameBytesMax = 100_000
@@ -197,7 +197,7 @@ import Testing
     #expect(server.failure == .flowControl)
   }
 
-  @Test func `a client opens no more streams than the server takes`() {
+  @Test func `a client opens no more streams than the server allows`() {
     var client = HTTP2Connection(role: .client)
     var events: [HTTP2Event] = []
     client.receive(Bytes(frame(4, [0, 3, 0, 0, 0, 1])), into: &events)

@@ -5,7 +5,7 @@ import Testing
 @Suite struct `gRPC messages` {
   static let two: [UInt8] = [0, 0, 0, 0, 3, 1, 2, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 9]
 
-  @Test func `are cut out of DATA however that is cut`() throws {
+  @Test func `messages are parsed from DATA however it is split`() throws {
     for size in 1...Self.two.count {
       var reader = GRPCMessageReader(messageBytesMax: 100)
       var messages: [Bytes] = []
@@ -19,7 +19,7 @@ import Testing
     }
   }
 
-  @Test func `cut short are no boundary`() throws {
+  @Test func `a partial message leaves the reader between boundaries`() throws {
     var reader = GRPCMessageReader(messageBytesMax: 100)
     var messages: [Bytes] = []
     try reader.receive(Bytes([0, 0, 0, 0, 2, 1]), into: &messages)
@@ -27,7 +27,7 @@ import Testing
     #expect(!reader.isAtBoundary)
   }
 
-  @Test func `in gzip are decompressed within the same bound`() throws {
+  @Test func `gzip messages are decompressed within the same size limit`() throws {
     // "a" repeated 100 times, compressed with Python's gzip.
     let packed = try #require(Hex.decode("1f8b08000000000002034b4ca43d0000647a70af64000000")).array
     func read(_ packed: [UInt8], bytesMax: Int) throws -> [Bytes] {
@@ -44,7 +44,7 @@ import Testing
     #expect([large?.code, cut?.code] == [8, 13])
   }
 
-  @Test func `compressed unannounced or too large are refused before their bytes are there`() {
+  @Test func `unexpectedly compressed or oversized messages are rejected from their prefix`() {
     var reader = GRPCMessageReader(messageBytesMax: 100)
     var messages: [Bytes] = []
     let compressed = #expect(throws: GRPCStatus.self) {
@@ -78,20 +78,20 @@ import Testing
     ("5S", UInt64(5_000_000_000)), ("4999912u", 4_999_912_000), ("1m", 1_000_000), ("7n", 7),
     ("2M", 120_000_000_000), ("99999999H", .max), ("1H", 3_600_000_000_000), ("0n", 0),
   ])
-  func `have a deadline`(text: String, expected: UInt64) throws {
+  func `a call's deadline is parsed from grpc-timeout`(text: String, expected: UInt64) throws {
     let request = try GRPCRequest(Self.adding("grpc-timeout", Bytes(text)))
     #expect(request.timeoutNanoseconds == expected)
     #expect(request.path == Bytes("/etcdserverpb.KV/Put"))
   }
 
   @Test(arguments: ["", "5", "S", "-1S", "123456789S", "1s", "1.5S", " 1S"])
-  func `with a malformed deadline are refused`(text: String) {
+  func `a call with a malformed deadline is rejected`(text: String) {
     #expect(throws: GRPCRequestError.self) {
       try GRPCRequest(Self.adding("grpc-timeout", Bytes(text)))
     }
   }
 
-  @Test func `are told from other requests`() throws {
+  @Test func `gRPC calls are distinguished from other requests`() throws {
     #expect(throws: GRPCRequestError.notPost) { try GRPCRequest([":method": "GET"]) }
     for type: Bytes in ["application/json", "application/grpc-web", "application/grpcx"] {
       #expect(throws: GRPCRequestError.notGRPC) {
@@ -109,14 +109,14 @@ import Testing
   }
 
   @Test(arguments: [0, 1, 99_999_999, 100_000_000, 5_000_000_001, UInt64.max])
-  func `send deadlines that are never shorter than asked for`(nanoseconds: UInt64) throws {
+  func `an encoded deadline is never shorter than requested`(nanoseconds: UInt64) throws {
     let text = GRPCRequest.timeoutValue(nanoseconds: nanoseconds)
     let read = try #require(GRPCRequest.nanoseconds(timeout: text))
     #expect(read >= nanoseconds)
     #expect(Double(read) <= Double(nanoseconds) * 1.01 + 1)
   }
 
-  @Test func `are answered by headers, message and trailers in one output`() throws {
+  @Test func `a response's headers, message and trailers are written in one output`() throws {
     var server = ServerUnderTest()
     server.receive(frame(1, flags: 0x5, stream: 1, postBlock))
     server.connection.sendUnaryResponse(stream: 1, Bytes([0xAB]))
@@ -136,7 +136,7 @@ import Testing
     #expect(server.connection.openStreams == 0)
   }
 
-  @Test func `that fail at once are answered by trailers only`() throws {
+  @Test func `a call that fails immediately gets a trailers-only response`() throws {
     var server = ServerUnderTest()
     server.receive(frame(1, flags: 0x5, stream: 1, postBlock))
     server.connection.sendStatus(
@@ -152,7 +152,7 @@ import Testing
       ])
   }
 
-  @Test func `give a status to clients, by the HTTP status where there is none`() {
+  @Test func `a client derives the status from the HTTP status if grpc-status is missing`() {
     #expect(
       GRPCStatus(trailers: ["grpc-status": "7", "grpc-message": "a%20b%zz"], httpStatus: "200")
         == GRPCStatus(.permissionDenied, "a b%zz"))

@@ -143,7 +143,7 @@ func pairs(_ fields: some Sequence<HeaderField>) -> [[String]] {
   }
 }
 
-@Suite struct `Header blocks from the world` {
+@Suite struct `Untrusted header blocks` {
   @Test(arguments: [
     ("80", HPACKError.badIndex(0)),  // §6.1
     ("be", .badIndex(62)),  // §2.3.3: the dynamic table is empty
@@ -157,7 +157,9 @@ func pairs(_ fields: some Sequence<HeaderField>) -> [[String]] {
     ("823f00", .badTableSize(31)),  // §4.2: not at the start
     ("3fe21f", .badTableSize(4097)),  // §6.3: above the advertised limit
   ])
-  func `are refused by the rule that they break`(block: String, expected: HPACKError) throws {
+  func `an invalid block is rejected with the matching error`(block: String, expected: HPACKError)
+    throws
+  {
     var decoder = HPACKDecoder(listBytesMax: 65_536)
     let block = try bytes(hex: block)
     #expect(throws: expected) { try decoder.decode(block) }
@@ -166,7 +168,9 @@ func pairs(_ fields: some Sequence<HeaderField>) -> [[String]] {
   /// A slightly oversized list is decoded so that the connection survives, but a decompression bomb
   /// is not.
   @Test(arguments: [(17, false), (10_000, true)])
-  func `indices to one large entry stop at the list's limit`(count: Int, isBomb: Bool) throws {
+  func `repeated references to one large entry stop at the list size limit`(
+    count: Int, isBomb: Bool
+  ) throws {
     var block = ByteBuffer()
     block.write(UInt8(0x40))
     HPACKEncoder.write(integer: 1, prefixBits: 7, flags: 0, into: &block)
@@ -184,7 +188,7 @@ func pairs(_ fields: some Sequence<HeaderField>) -> [[String]] {
     }
   }
 
-  @Test func `a table size update evicts at once`() throws {
+  @Test func `a table size update evicts entries immediately`() throws {
     var decoder = HPACKDecoder(listBytesMax: 65_536)
     _ = try decoder.decode(try bytes(hex: "4001610162"))
     #expect(decoder.tableBytes == 34)
@@ -192,7 +196,7 @@ func pairs(_ fields: some Sequence<HeaderField>) -> [[String]] {
     #expect(decoder.tableBytes == 0)
   }
 
-  @Test func `the same bytes mean something else once the table has changed`() throws {
+  @Test func `the same block decodes differently after the table has changed`() throws {
     var decoder = HPACKDecoder(listBytesMax: 65_536)
     _ = try decoder.decode(try bytes(hex: "4001610162"))
     let newest = try bytes(hex: "be")

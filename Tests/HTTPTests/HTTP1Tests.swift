@@ -25,7 +25,7 @@ import Testing
     return nil
   }
 
-  @Test func `a request is read, its names lower-cased and its values trimmed`() throws {
+  @Test func `a request is parsed with lowercase names and trimmed values`() throws {
     let events = Self.read("GET /health?verbose HTTP/1.1\r\nHost: a\r\nX-Name: \t b c \r\n\r\n")
     #expect(events.count == 2)
     guard case .request(let head) = events.first else {
@@ -39,7 +39,7 @@ import Testing
     #expect(events.last == .end)
   }
 
-  @Test func `bodies come out the same however the bytes are cut`() {
+  @Test func `bodies are the same however the input is split`() {
     let text =
       "POST /a HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\n\r\nhello"
       + "POST /b HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n"
@@ -58,7 +58,9 @@ import Testing
     ("HTTP/1.0\r\n", false), ("HTTP/1.0\r\nConnection: x, Keep-Alive\r\n", true),
     ("HTTP/1.1\r\nHost: a\r\nConnection: keep-alive, close\r\n", false),
   ])
-  func `a connection is kept as version and options say`(rest: String, isKeepAlive: Bool) {
+  func `keep-alive follows the HTTP version and the Connection header`(
+    rest: String, isKeepAlive: Bool
+  ) {
     guard case .request(let head) = Self.read("GET / \(rest)\r\n").first else {
       Issue.record("no request")
       return
@@ -94,7 +96,7 @@ import Testing
       .badChunk
     ),
   ])
-  func `what breaks the grammar is refused`(text: String, expected: HTTP1Error) {
+  func `a malformed message is rejected`(text: String, expected: HTTP1Error) {
     #expect(Self.failure(Self.read(text)) == expected)
     #expect(Self.failure(Self.read(text, by: 1)) == expected)
   }
@@ -109,7 +111,7 @@ import Testing
     #expect(events("\n") == events("\r\n") && events("\n").last == .end)
   }
 
-  @Test func `a head without end is refused by its size`() {
+  @Test func `an endless head is rejected by the size limit`() {
     let line = "X: " + String(repeating: "a", count: 1000) + "\r\n"
     let text = "GET / HTTP/1.1\r\nHost: a\r\n" + String(repeating: line, count: 1100)
     #expect(Self.failure(Self.read(text)) == .headTooLarge)
@@ -153,7 +155,7 @@ import Testing
     }
   }
 
-  @Test func `what we write is read back`() {
+  @Test func `written messages are parsed back unchanged`() {
     var buffer = ByteBuffer()
     HTTP1Writer.writeResponse(
       .ok, ["content-type": "text/plain"], body: "hello", keepAlive: true, into: &buffer)
@@ -176,7 +178,7 @@ import Testing
 }
 
 @Suite struct `First bytes of a connection` {
-  @Test func `tell HTTP/2 from HTTP/1.1 as soon as they can`() {
+  @Test func `HTTP/2 is distinguished from HTTP/1.1 as early as possible`() {
     for count in 0..<16 {
       #expect(SniffedProtocol.sniff(Bytes(Array(preface.prefix(count)))) == .undecided)
     }
@@ -196,7 +198,7 @@ import Testing
     ("unix://sock:0", "unix", "sock", 0, "", "sock:0"),
     ("http://host:", "http", "host", nil, "", "host"),
   ])
-  func `are taken apart`(
+  func `a URL is split into its components`(
     text: String, scheme: String, host: String, port: UInt16?, path: String, authority: String
   ) throws {
     let url = try URL(text)
@@ -215,11 +217,11 @@ import Testing
     ("http://u:p@a", .hasUserInformation),
     ("http://a b", .badCharacter(offset: 8)), ("http://\u{E9}", .badCharacter(offset: 7)),
   ])
-  func `that are none are refused`(text: String, expected: URLError) {
+  func `an invalid URL is rejected`(text: String, expected: URLError) {
     #expect(throws: expected) { try URL(text) }
   }
 
-  @Test func `give target and default port`() throws {
+  @Test func `a URL provides its request target and default port`() throws {
     #expect(try URL("http://a").target == "/")
     #expect(try URL("http://a?x=1").target == "/?x=1")
     #expect(try URL("https://a/b?c#d").target == "/b?c")

@@ -17,7 +17,7 @@ import Testing
     ("OPTIONS", "http://example.com/", "/", "example.com"),
     ("CONNECT", "example.com:443", "example.com:443", nil),
   ])
-  func `are read in all forms`(
+  func `request targets are parsed in all forms`(
     _ method: String, _ text: String, _ path: String, _ authority: String?
   ) throws {
     let target = try #require(HTTPRequestTarget(Bytes(text), method: Bytes(method)))
@@ -30,7 +30,7 @@ import Testing
     ("GET", "http:///x"), ("GET", "http://:80/x"), ("GET", "://a/b"), ("GET", "1http://a/b"),
     ("GET", "http:/a"), ("GET", "ht tp://a/b"),
   ])
-  func `that are none are refused`(_ method: String, _ text: String) {
+  func `invalid request targets are rejected`(_ method: String, _ text: String) {
     #expect(HTTPRequestTarget(Bytes(text), method: Bytes(method)) == nil)
   }
 }

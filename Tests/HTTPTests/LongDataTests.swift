@@ -18,7 +18,7 @@ import Testing
   }
 
   @Test(arguments: [1, 5, 9, 4_000, 10_008, 10_009])
-  func `is handed on as its bytes come, without a copy`(size: Int) {
+  func `a long frame is delivered incrementally without copying`(size: Int) {
     var server = ServerUnderTest()
     server.receive(frame(1, flags: 0x4, stream: 1, postBlock))
     var received: [UInt8] = []
@@ -38,7 +38,7 @@ import Testing
     #expect(server.failure == nil)
   }
 
-  @Test func `is dropped to its end where its stream is gone, and the next frame is read`() throws {
+  @Test func `a long frame on a closed stream is discarded, and the next frame is parsed`() throws {
     var server = ServerUnderTest()
     server.receive(frame(1, flags: 0x4, stream: 1, postBlock))
     let bytes = frame(0, stream: 1, Self.payload)
@@ -52,7 +52,7 @@ import Testing
     #expect(server.failure == nil)
   }
 
-  @Test func `counts against the window before its bytes are there`() {
+  @Test func `a long frame counts against the window before its payload arrives`() {
     var limits = HTTP2Limits()
     limits.streamWindow = 65_535
     var server = ServerUnderTest(limits: limits)

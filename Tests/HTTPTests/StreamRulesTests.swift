@@ -28,7 +28,7 @@ import Testing
     postBlock + literal("content-length", "1") + literal("content-length", "2"),
     [0x83, 0x86, 0x04, 0x00],  // an empty path
   ])
-  func `malformed requests are reset and the connection goes on`(block: [UInt8]) throws {
+  func `a malformed request is reset and the connection stays open`(block: [UInt8]) throws {
     var server = ServerUnderTest()
     server.receive(frame(1, flags: 0x5, stream: 1, block) + Self.request(3, end: true))
     #expect(
@@ -59,7 +59,7 @@ import Testing
     // §6.3
     (request(1) + frame(2, stream: 1, [0]), .frameSizeError),
   ])
-  func `a broken rule of one stream resets that stream`(
+  func `a stream-level protocol violation resets that stream`(
     bytes: [UInt8], code: HTTP2ErrorCode
   ) throws {
     var server = ServerUnderTest()
@@ -72,7 +72,7 @@ import Testing
     #expect(server.connection.openStreams == 0)
   }
 
-  @Test func `more streams than announced are refused`() throws {
+  @Test func `streams beyond the advertised limit are rejected`() throws {
     var limits = HTTP2Limits()
     limits.concurrentStreamsMax = 2
     var server = ServerUnderTest(limits: limits)
@@ -85,7 +85,7 @@ import Testing
     #expect(server.failure == nil)
   }
 
-  @Test func `what was on its way when we reset a stream is no error`() throws {
+  @Test func `frames in flight for a locally reset stream are not an error`() throws {
     var server = ServerUnderTest()
     server.receive(Self.request(1))
     server.connection.reset(stream: 1, .cancel)
@@ -95,7 +95,7 @@ import Testing
     #expect(server.events.count == 1)
   }
 
-  @Test func `an answer before the end of the request stops the rest of it`() throws {
+  @Test func `a response before the end of the request resets the stream`() throws {
     var server = ServerUnderTest()
     server.receive(Self.request(1))
     server.connection.sendHeaders(stream: 1, [":status": "415"], endStream: true)
@@ -105,7 +105,7 @@ import Testing
     #expect(server.connection.openStreams == 0)
   }
 
-  @Test func `the rest of a refused request is dropped, up to a bound`() throws {
+  @Test func `the rest of a rejected request is discarded, up to a limit`() throws {
     var limits = HTTP2Limits()
     limits.droppedBytesMax = 30_000
     var server = ServerUnderTest(limits: limits)
@@ -143,7 +143,7 @@ import Testing
     }
   }
 
-  @Test func `a client skips informational responses and gets trailers apart`() throws {
+  @Test func `a client skips informational responses and receives trailers separately`() throws {
     var client = HTTP2Connection(role: .client)
     var events: [HTTP2Event] = []
     client.receive(Bytes(emptySettings), into: &events)

@@ -3,7 +3,7 @@ import Testing
 
 @testable import ImageStoreCore
 
-@Suite struct `The catalog` {
+@Suite struct `The image catalog` {
   private func image(_ number: UInt8, _ tag: String, secret: String? = nil) -> StoredImage {
     StoredImage(
       repository: "r.io/a", digest: digest(number + 100), tags: ["r.io/a:" + tag],
@@ -15,14 +15,15 @@ import Testing
     images.reduce(into: ImageCatalog()) { $0.add($1) }
   }
 
-  @Test func `it is read as it was written, and in no newer format`() throws {
+  @Test func `the catalog round-trips, and a newer format is rejected`() throws {
     let written = catalog(image(1, "built"), image(2, "x", secret: "s"))
     #expect(try ImageCatalog(written.encoded, file: "f") == written)
     #expect(
       errorMessage { try ImageCatalog(#"{"format":2,"images":[]}"#, file: "f") }.contains("newer"))
   }
 
-  @Test func `a tag moves on, and an image goes with its last tag unless it is held`() throws {
+  @Test func `a tag moves to a new image, and an unused image is removed with its last tag`() throws
+  {
     var catalog = catalog(image(1, "x"), image(2, "y"), image(2, "x"))
     #expect(catalog.images.map(\.tags) == [[], ["r.io/a:x", "r.io/a:y"]])
     let holders = [digest(2): "/pod"]
@@ -34,7 +35,7 @@ import Testing
     #expect(catalog.images.isEmpty)
   }
 
-  @Test func `an image is for those who pulled it, until somebody needs no secret`() {
+  @Test func `a private image requires a matching secret until it is pulled without one`() {
     var catalog = catalog(image(1, "x", secret: "a"), image(1, "x", secret: "b"))
     let pods = [["a"], ["c", "b"], ["c"], []]
     #expect(pods.map(catalog.images[0].allowsAccess) == [true, true, false, false])
@@ -43,7 +44,7 @@ import Testing
     #expect(pods.map(catalog.images[0].allowsAccess) == [true, true, true, true])
   }
 
-  @Test func `the longest idle goes first, and none that is held, fresh or imported`() {
+  @Test func `the longest-idle image is evicted first, but no used, recent or imported one`() {
     var catalog = catalog(
       image(1, "held"), image(2, "fresh"), image(3, "old"), image(4, "older"), image(5, "built"),
       image(6, "built"))

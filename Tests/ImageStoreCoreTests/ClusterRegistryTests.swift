@@ -4,8 +4,9 @@ import Testing
 
 @testable import ImageStoreCore
 
-@Suite struct `The cluster's own registry` {
-  @Test func `is asked directly, and alone sees the node's certificate`() throws {
+@Suite struct `The cluster registry` {
+  @Test func `the cluster registry uses no mirror, and only it gets the node's certificate`() throws
+  {
     var settings = try RegistrySettings("mirrors: {'*': {endpoint: [mirror.example]}}", file: "f")
     settings.trustClusterRegistry(trustedFile: "ca", certificateFile: "crt", keyFile: "key")
     let own = settings.endpoints(of: ClusterRegistry.name)
@@ -19,13 +20,13 @@ import Testing
   }
 
   @Test(arguments: ["app:1", "team/app:1"])
-  func `keeps a short name as it was typed`(name: String) throws {
+  func `a short name is kept as it was typed`(name: String) throws {
     let full = try ClusterRegistry.name(for: ImageReference(name))
     #expect(full.description == "registry.keelson-registry.svc/" + name)
     #expect(try ClusterRegistry.name(for: full) == full)
   }
 
-  @Test func `gets no push that was meant for another registry`() {
+  @Test func `a push that names another registry is rejected`() {
     #expect(throws: ImageError.self) {
       try ClusterRegistry.name(for: ImageReference("other.example/app:1"))
     }

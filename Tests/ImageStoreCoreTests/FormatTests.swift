@@ -14,7 +14,7 @@ func errorMessage<Value>(_ body: () throws -> Value) -> String {
 }
 
 @Suite struct `Names and manifests` {
-  @Test func `short names are completed as Docker completes them`() throws {
+  @Test func `short names are expanded as in Docker`() throws {
     let cases = [
       "nginx": "docker.io/library/nginx:latest", "a/b:1.2_X-y": "docker.io/a/b:1.2_X-y",
       "index.docker.io/redis:7": "docker.io/library/redis:7",
@@ -25,7 +25,7 @@ func errorMessage<Value>(_ body: () throws -> Value) -> String {
     for (short, full) in cases { #expect(try ImageReference(short).description == full) }
   }
 
-  @Test func `what is no name is refused`() {
+  @Test func `invalid image names are rejected`() {
     let cases = [
       "", "Nginx", "a:", "a:-b", "a b", "a//b", "a/../b", "/a", "a..b", "a___b", "é", "a@sha256:12",
       "a@sha256:" + digest(0xAB).hex.uppercased(), "a@sha512:" + digest(1).hex, "http://a.b/c",
@@ -44,7 +44,8 @@ func errorMessage<Value>(_ body: () throws -> Value) -> String {
     {"digest":"\(digest(4))","size":4,"platform":{"os":"unknown","architecture":"unknown"}}]}
     """
 
-  @Test func `an index gives the variant that every processor runs, or says what it has`() throws {
+  @Test func `an index selects the baseline CPU variant, or the error lists its platforms`() throws
+  {
     let reading = try ImageManifest.read(Bytes(Self.index), for: Platform(architecture: "amd64"))
     #expect(reading == .index(chosen: Descriptor(digest: digest(3), sizeBytes: 3)))
     let text = errorMessage {
@@ -90,7 +91,7 @@ func errorMessage<Value>(_ body: () throws -> Value) -> String {
     }
   }
 
-  @Test func `an index may hold what is no image for this host`() throws {
+  @Test func `an index may contain entries that are not images for this host`() throws {
     let own = Platform.host.architecture
     let fields = [
       #""mediaType":"application/xml""#, #""artifactType":"application/spdx+json""#,
@@ -114,7 +115,7 @@ func errorMessage<Value>(_ body: () throws -> Value) -> String {
     #expect(all.map(\.parameters) == [[:], ["realm": "a, b"], ["realm": "c", "service": "d"]])
   }
 
-  @Test func `manifests that cannot be run are refused with the reason`() {
+  @Test func `manifests that cannot be run are rejected with the reason`() {
     let cases = [
       #"{"schemaVersion":1}"#: "only manifest schema version 2", "<html>": "invalid JSON",
       #"{"schemaVersion":2,"layers":[]}"#: "0 layers",
@@ -130,7 +131,7 @@ func errorMessage<Value>(_ body: () throws -> Value) -> String {
     }
   }
 
-  @Test func `a root file system of another type than layers is refused`() throws {
+  @Test func `a root file system whose type is not layers is rejected`() throws {
     let blob = Descriptor(digest: digest(1), sizeBytes: 1)
     func diffIDs(type: String) throws -> [ContentDigest] {
       try ImageConfiguration(Bytes(#"{"rootfs":{"type":"\#(type)","diff_ids":["\#(digest(2))"]}}"#))

@@ -96,7 +96,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
     #expect(try plan("r.io/a", settings).route.credential == nil)
   }
 
-  @Test func `a mistake in the settings is named by its place`() {
+  @Test func `an error in the settings names the field's path`() {
     let cases = [
       "mirror: {}": "mirror is not supported", "mirrors: [a]": "mirrors must be a mapping",
       "mirrors: {a: {rewrite: {'(': c}}}": "mirrors.a.rewrite has an invalid key",
@@ -143,7 +143,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
       StatusCode(rawValue: response.status), response.fields, body: response.body, now: now)
   }
 
-  @Test func `credentials go only to the server that they are for`() throws {
+  @Test func `credentials are sent only to the server that they belong to`() throws {
     let registryURL = "https://r.io/v2/a/blobs/\(digest(1))"
     let cases: [([RegistryResponse], String, Bytes?)] = [
       ([], registryURL, nil), ([basic], registryURL, "Basic ci5pbzpw"),
@@ -169,7 +169,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
     }
   }
 
-  @Test func `behind a redirect a token is asked for without the password`() throws {
+  @Test func `after a redirect, a token is requested without the password`() throws {
     var requesting = try fetch(after: [redirect("//b.io/x"), challenge])
     var granted = try fetch(after: [redirect("//b.io/x"), challenge, token])
     let sent = [requesting.request(storedBytes: 0), granted.request(storedBytes: 0)]
@@ -178,7 +178,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
     #expect(granted.authorization == nil)
   }
 
-  @Test func `no server leads a fetch in circles or into the open`() {
+  @Test func `a server cannot make a fetch loop or downgrade to plain HTTP`() {
     let cases: [([RegistryResponse], String)] = [
       ([basic, basic], "denied"), ([challenge, token, challenge], "denied"),
       ([challenge, challenge], "token from t.io: pull access denied"),

@@ -24,7 +24,7 @@ import Testing
     )
   }
 
-  @Test func `it does not matter how the bytes are cut, but where they end`() throws {
+  @Test func `an archive parses the same however it is split, and truncation is an error`() throws {
     let expected = [
       TarEntry(path: TarPath("d"), kind: .directory, mode: 0o700),
       TarEntry(path: Self.long, kind: .file(sizeBytes: 5), mode: 0o4755),
@@ -39,7 +39,7 @@ import Testing
     }
   }
 
-  @Test func `a file may be larger than eleven octal digits say`() throws {
+  @Test func `a file size may exceed eleven octal digits`() throws {
     var (reader, events) = (TarReader(), [TarReader.Event]())
     let entry = TarEntry(path: TarPath("a"), kind: .file(sizeBytes: 1 << 40), mode: 0)
     try reader.receive(
@@ -105,7 +105,7 @@ import Testing
     }
   }
 
-  @Test func `damaged headers with a right checksum do not trap`() {
+  @Test func `damaged headers with a valid checksum do not trap`() {
     var random = PRNG(seed: 1)
     let fills = [0, 0x80, 0xFF] + Array("0137-xLK =/.".utf8)
     let offsets = [0, 100, 108, 124, 125, 128, 136, 137, 156, 329, 512, 516]

@@ -47,7 +47,7 @@ private func page(
     return wait
   }
 
-  @Test mutating func `lists in pages of one revision and watches from the next`() {
+  @Test mutating func `the informer lists in pages at one revision and watches from the next`() {
     guard case .list(let first) = informer.startListing() else {
       return #expect(Bool(false), "a list")
     }
@@ -69,7 +69,7 @@ private func page(
     #expect(informer.watch == StoreWatchID(7))
   }
 
-  @Test mutating func `holds only the last page for who takes them as they come`() {
+  @Test mutating func `the informer retains only the last page if it does not accumulate pages`() {
     informer.accumulatesPages = false
     _ = informer.startListing()
     _ = handle(page([value(1, mod: 3)], at: 40, more: true))
@@ -77,7 +77,7 @@ private func page(
     #expect(informer.revision == 40)
   }
 
-  @Test mutating func `may watch less than it lists`() {
+  @Test mutating func `the informer can watch a narrower prefix than it lists`() {
     informer = Informer("/nodes/n1/", watching: "/nodes/n1/desired/")
     guard case .list(let request) = informer.startListing() else {
       return #expect(Bool(false), "a list")
@@ -88,7 +88,7 @@ private func page(
     #expect(watch.key == "/nodes/n1/desired/" && watch.rangeEnd == "/nodes/n1/desired0")
   }
 
-  @Test mutating func `events at or below its revision are no news`() {
+  @Test mutating func `events at or below the informer's revision are ignored`() {
     startWatching(from: 40)
     let deletion = Event(type: .delete, kv: KeyValue(key: value(2, mod: 0).key, modRevision: 42))
     let next = handle(
@@ -102,7 +102,7 @@ private func page(
     #expect(informer.revision == 42)
   }
 
-  @Test mutating func `what is compacted is listed anew at once`() {
+  @Test mutating func `a compaction causes an immediate relist`() {
     _ = informer.startListing()
     _ = handle(page([value(1, mod: 3)], at: 40, more: true))
     guard case .list(let first) = handle(.rejected(.compacted)) else {
@@ -118,7 +118,7 @@ private func page(
     #expect(informer.listCount == 1)
   }
 
-  @Test mutating func `a watch that is refused after each list waits longer each time`() throws {
+  @Test mutating func `a watch that is rejected after each list backs off increasingly`() throws {
     var waits: [Duration] = []
     _ = informer.startListing()
     for _ in 0..<10 {
@@ -136,7 +136,7 @@ private func page(
     #expect(try advancePastBackoff() <= .milliseconds(150))
   }
 
-  @Test mutating func `a list without an answer waits longer each time, up to five seconds`()
+  @Test mutating func `a list without a response backs off increasingly, up to five seconds`()
     throws
   {
     var waits: [Duration] = []
@@ -149,7 +149,7 @@ private func page(
     #expect(waits.allSatisfy { $0 <= .seconds(5) } && waits.last == .seconds(5))
   }
 
-  @Test mutating func `asks how far its watch is, once and while somebody waits`() {
+  @Test mutating func `the informer requests progress once, and only while a caller is waiting`() {
     startWatching(from: 40)
     #expect(informer.dueAction(now: now) == nil)
     informer.requireRevision(42)
@@ -166,7 +166,7 @@ private func page(
     #expect(informer.nextDue == nil)
   }
 
-  @Test mutating func `a store that names the last revision of all is followed, not trapped on`() {
+  @Test mutating func `the maximum revision does not overflow the watch's start revision`() {
     startWatching(from: .max)
     #expect(informer.startWatch(StoreWatchID(2)).startRevision == .max)
   }

@@ -11,7 +11,7 @@ private func at(_ milliseconds: Int64) -> Instant {
 @Suite struct `A work queue` {
   var random = PRNG(seed: 1)
 
-  @Test func `keys come first come first served, each once`() {
+  @Test func `keys are dequeued in FIFO order, without duplicates`() {
     var queue = Queue(informers: 1)
     for name in ["b", "a", "b", "c", "a"] { queue.add(name) }
     #expect(queue.depth == 3)
@@ -25,7 +25,7 @@ private func at(_ milliseconds: Int64) -> Instant {
     #expect((0..<6).compactMap { _ in queue.dequeue() } == ["a1", "b1", "a2", "b2", "a3", "a4"])
   }
 
-  @Test mutating func `a key is not planned twice at once, and once more however often added`() {
+  @Test mutating func `a key in progress is planned only once more, however often it is added`() {
     var queue = Queue(informers: 1)
     queue.add("a")
     #expect(queue.dequeue() == "a")
@@ -53,7 +53,7 @@ private func at(_ milliseconds: Int64) -> Instant {
     #expect(queue.dequeue() == "a")
   }
 
-  @Test mutating func `a key waits until every informer has seen what it wrote`() {
+  @Test mutating func `a key waits until every informer has observed its writes`() {
     var queue = Queue(informers: 2)
     queue.add("a")
     _ = queue.dequeue()
@@ -70,8 +70,7 @@ private func at(_ milliseconds: Int64) -> Instant {
     #expect(queue.dequeue() == "a")
   }
 
-  @Test mutating func `a failed key comes back by itself, each time later, and at last every 30 s`()
-  {
+  @Test mutating func `a failed key is retried with a growing backoff of up to 30 s`() {
     var queue = Queue(informers: 1)
     var now = at(0)
     var delays: [Duration] = []
@@ -95,7 +94,7 @@ private func at(_ milliseconds: Int64) -> Instant {
     #expect(queue.retryCount == 20)
   }
 
-  @Test mutating func `success forgets the failures before it`() {
+  @Test mutating func `a success resets the failure count`() {
     var queue = Queue(informers: 1)
     queue.add("a")
     for outcome in [Queue.Outcome.failed, .failed, .done(requeueAfter: nil), .failed] {
@@ -107,7 +106,7 @@ private func at(_ milliseconds: Int64) -> Instant {
     #expect(queue.dequeue() == "a")
   }
 
-  @Test mutating func `a change does not wait for the back-off`() {
+  @Test mutating func `a change does not wait for the backoff`() {
     var queue = Queue(informers: 1)
     queue.add("a")
     _ = queue.dequeue()
@@ -120,7 +119,7 @@ private func at(_ milliseconds: Int64) -> Instant {
     #expect(queue.dequeue() == nil)
   }
 
-  @Test mutating func `look again comes at its time, and a later plan replaces it`() {
+  @Test mutating func `a requeue fires at its time, and a later plan replaces it`() {
     var queue = Queue(informers: 1)
     queue.add("a")
     _ = queue.dequeue()

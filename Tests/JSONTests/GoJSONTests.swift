@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct `JSON as Go writes it` {
   /// The expected annotation comes from kubectl 1.33 (`create --save-config --dry-run=client`).
-  @Test func `members by name, HTML escaped, numbers as float64`() throws {
+  @Test func `members are sorted, HTML is escaped and numbers become float64`() throws {
     let text = #"""
       {"kind": "ConfigMap", "apiVersion": "v1", "binaryData": null, "data": {
         "x": "a && b <c> \u00e9 \u2028 \u0001 \b \f \u007f \t \\ \" \u001b", "q": null},

@@ -2,8 +2,8 @@ import Base
 import JSON
 import Testing
 
-@Suite struct `An outline` {
-  @Test func `gives the texts of members' members`() throws {
+@Suite struct `A JSON outline` {
+  @Test func `the outline returns the text of second-level members`() throws {
     let text = Bytes(
       """
       {"kind": "Pod", "metadata": {"uid": "u-1", "labels": {"uid": "no"}, "count": -12},
@@ -26,12 +26,12 @@ import Testing
     #"{"a":1.5}"#, #"{"a":1e3}"#, #"{"a":"é"}"#, #"{"a":"\u00e9"}"#,
     #"{"a":{"b":1},"a":{"b":2}}"#, #"{"a":[{"b":{"c":1,"c":2}}]}"#, #"{"a\/b":1}"#,
   ])
-  func `says nothing of another form`(text: String) {
+  func `unsupported or invalid text has no outline`(text: String) {
     #expect(JSONOutline(Bytes(text)) == nil)
   }
 
   /// Any text with an outline must parse as an object with the same members.
-  @Test(arguments: 0..<40) func `agrees with the parser`(seed: UInt64) throws {
+  @Test(arguments: 0..<40) func `the outline agrees with the parser`(seed: UInt64) throws {
     var random = PRNG(seed: seed)
     var outlined = 0
     for _ in 0..<400 {

@@ -5,7 +5,7 @@ import Testing
 private func parse(_ text: String) throws -> JSONValue { try JSONValue(parsing: Bytes(text)) }
 
 @Suite struct `Parsing JSON` {
-  @Test func `RFC 8259's own examples are read`() throws {
+  @Test func `the examples of RFC 8259 are parsed`() throws {
     // Section 13.
     let image = try parse(
       """
@@ -37,7 +37,7 @@ private func parse(_ text: String) throws -> JSONValue { try JSONValue(parsing: 
     #expect(try parse("42") == 42)
   }
 
-  @Test func `every escape means its character`() throws {
+  @Test func `every escape sequence is decoded`() throws {
     #expect(
       try parse(#""\"\\\/\b\f\n\r\té\u0000""#).string
         == "\"\\/\u{8}\u{C}\n\r\t\u{E9}\u{0}")
@@ -61,7 +61,7 @@ private func parse(_ text: String) throws -> JSONValue { try JSONValue(parsing: 
     #expect(infinite.double == nil)
   }
 
-  @Test func `names that only look alike stay two`() throws {
+  @Test func `canonically equivalent names remain distinct`() throws {
     // U+00E9, and U+0065 with U+0301: equal as Swift strings.
     let value = try parse("{\"\u{E9}\":1,\"e\u{301}\":2}")
     #expect(value.object?.count == 2)
@@ -98,7 +98,7 @@ private func parse(_ text: String) throws -> JSONValue { try JSONValue(parsing: 
       ("\"a\nb\"", .controlCharacter(10), 1, 3),
       ("\u{FEFF}1", .unexpectedByte(0xEF), 1, 1),
     ] as [(String, JSONError.Reason, Int, Int)])
-  func `what is no JSON is refused with its place`(
+  func `invalid JSON is rejected with its position`(
     text: String, reason: JSONError.Reason, line: Int, column: Int
   ) {
     #expect(throws: JSONError(reason: reason, line: line, column: column)) { try parse(text) }
@@ -110,7 +110,7 @@ private func parse(_ text: String) throws -> JSONValue { try JSONValue(parsing: 
       [0xC0, 0xAF], [0xE0, 0x80, 0xAF], [0xED, 0xA0, 0x80], [0xF4, 0x90, 0x80, 0x80], [0xE2, 0x82],
       [0x80], [0xFF],
     ] as [[UInt8]])
-  func `bytes that are not UTF-8 are refused`(bytes: [UInt8]) {
+  func `invalid UTF-8 is rejected`(bytes: [UInt8]) {
     for escape in [[], Array(#"\n"#.utf8)] {
       #expect(throws: JSONError(reason: .invalidUTF8, line: 1, column: 2)) {
         try JSONValue(parsing: Bytes([0x22] + escape + bytes + [0x22]))
@@ -134,13 +134,13 @@ private func parse(_ text: String) throws -> JSONValue { try JSONValue(parsing: 
     }
   }
 
-  @Test func `the last of two members counts where that is asked for`() throws {
+  @Test func `the last duplicate member wins if that option is set`() throws {
     let options = JSONOptions(duplicateMembers: .lastWins)
     let value = try JSONValue(parsing: "{\"a\":1,\"b\":2,\"a\":3}", options: options)
     #expect(value.text() == #"{"a":3,"b":2}"#)
   }
 
-  @Test func `large objects find and lose members like small ones`() {
+  @Test func `large objects support lookup and removal like small ones`() {
     var object = JSONObject()
     for number in 0..<100 { object["n\(number)"] = .number(JSONNumber(Int64(number))) }
     object["n50"] = nil
@@ -154,7 +154,7 @@ private func parse(_ text: String) throws -> JSONValue { try JSONValue(parsing: 
     #expect(object["n9"]?.int64 == 9)
   }
 
-  @Test func `no mutation of a text traps, and what is read is written back the same`() throws {
+  @Test func `mutated text never traps, and parsed values round-trip`() throws {
     let seed = #"{"a":[1,-2.5e3,"x\né\u00e9",{"b":null}],"t":true,"f":false,"n":123456789}"#
     var random = PRNG(seed: 7)
     var read = 0
@@ -180,12 +180,12 @@ private func parse(_ text: String) throws -> JSONValue { try JSONValue(parsing: 
 }
 
 @Suite struct `Writing JSON` {
-  @Test func `control characters, quotes and backslashes are escaped and nothing else`() {
+  @Test func `only control characters, quotes and backslashes are escaped`() {
     let text = "\"\\\u{8}\u{C}\n\r\t\u{1F}\u{7F}/<é"
     #expect(JSONValue.string(text).text() == #""\"\\\b\f\n\r\t\u001f"# + "\u{7F}/<é\"")
   }
 
-  @Test func `indented text has one member a line`() {
+  @Test func `indented text has one member per line`() {
     let value: JSONValue = ["a": [1, [], ["b": nil]], "c": [:]]
     // As `python3 -c 'print(json.dumps(value, indent=2))'` prints it.
     #expect(

@@ -19,11 +19,13 @@ import Testing
     (#"[1,2]"#, #"{"a":"b","c":null}"#, #"{"a":"b"}"#),
     ("{}", #"{"a":{"bb":{"ccc":null}}}"#, #"{"a":{"bb":{}}}"#),
   ])
-  func `of the RFC`(target: String, patch: String, result: String) throws {
+  func `merge patches match the examples of the RFC`(target: String, patch: String, result: String)
+    throws
+  {
     #expect(JSONMergePatch.apply(try json(patch), to: try json(target)) == (try json(result)))
   }
 
-  @Test func `a difference, applied, gives what it was made for`() throws {
+  @Test func `applying a computed difference produces the new object`() throws {
     var random = PRNG(seed: 5)
     for _ in 0..<2_000 {
       let old = random.object(depth: 3)
@@ -97,7 +99,9 @@ import Testing
     (#"{"a":[1]}"#, #"[{"op":"remove","path":"/a/-"}]"#, nil),
     (#"{"a":1}"#, #"[{"op":"remove","path":""}]"#, nil),
   ])
-  func `of the RFC`(target: String, patch: String, result: String?) throws {
+  func `JSON patches match the examples of the RFC`(target: String, patch: String, result: String?)
+    throws
+  {
     let patch = try JSONPatch(try json(patch))
     guard let result else {
       #expect(throws: JSONPatchError.self) { try patch.apply(to: try json(target)) }
@@ -117,12 +121,12 @@ import Testing
     (#""op":"add","path":"/a/-1","value":0"#, #"{"a":[1,2,0]}"#),
     (#""op":"remove","path":"/a/-2""#, #"{"a":[2]}"#),
   ])
-  func `are as lenient as Kubernetes'`(operation: String, result: String?) throws {
+  func `patches are as lenient as in Kubernetes`(operation: String, result: String?) throws {
     let patch = try JSONPatch(try json("[{\(operation)}]"))
     #expect((try? patch.apply(to: ["a": [1, 2]])) == (try result.map { try json($0) }))
   }
 
-  @Test func `documents that are none`() throws {
+  @Test func `invalid patch documents are rejected`() throws {
     let wrong: [(String, JSONPatchError)] = [
       ("{}", .notAnArray), ("[{}]", .malformed(index: 0, member: "op")),
       (#"[{"op":"zap","path":"/a"}]"#, .unknownOperation(index: 0, "zap")),
@@ -140,7 +144,7 @@ import Testing
   }
 
   /// Each copy doubles the value, which would give 2^40 values without a limit.
-  @Test func `copies do not grow without end`() throws {
+  @Test func `repeated copies are stopped by the size limit`() throws {
     let doubling = JSONValue.array(
       Array(repeating: ["op": "copy", "from": "/a", "path": "/a/-"], count: 40))
     #expect(throws: JSONPatchError.self) {

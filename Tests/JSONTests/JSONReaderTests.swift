@@ -9,7 +9,7 @@ import Testing
     #expect(throws: JSONFieldError.self) { try read() }?.description
   }
 
-  @Test func `reads typed values`() throws {
+  @Test func `the reader returns typed values`() throws {
     #expect(try spec["name"].string() == "web")
     #expect(try spec["on"].bool())
     #expect(try spec.keys() == ["name", "on", "ports"])
@@ -17,7 +17,7 @@ import Testing
     #expect(port == 300)
   }
 
-  @Test func `treats a missing member as null`() throws {
+  @Test func `the reader treats a missing member as null`() throws {
     let missing = spec["a"]["b"]
     #expect(try missing.ifPresent?.string() == nil)
     #expect(try missing.strings().isEmpty)
@@ -26,7 +26,7 @@ import Testing
     #expect(message { try missing.choice(of: ["x", "y"]) } == "\(prefix) one of x, y")
   }
 
-  @Test func `names the path of an invalid value`() throws {
+  @Test func `an error names the path of the invalid value`() throws {
     let port = try spec["ports"].list()[0]["port"]
     let prefix = "spec.ports[0].port: expected an integer from"
     #expect(message { try port.integer() as UInt8 } == "\(prefix) 0 to 255")
@@ -36,7 +36,7 @@ import Testing
     #expect(message { try spec["ports"].list(atMost: 0) } == "spec.ports: expected at most 0 items")
   }
 
-  @Test func `refuses unknown fields`() throws {
+  @Test func `the reader rejects unknown fields`() throws {
     try spec.allow(["name", "on"], ignoring: ["ports"])
     #expect(message { try root.allow(["specs"]) } == "spec: unknown field; did you mean specs?")
   }

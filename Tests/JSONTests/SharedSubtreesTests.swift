@@ -14,7 +14,7 @@ private func address(_ value: JSONValue?) -> UInt? {
 }
 
 @Suite struct `Sharing subtrees` {
-  @Test func `what two texts have alike is held once`() throws {
+  @Test func `a subtree common to two texts is stored once`() throws {
     var subtrees = SharedSubtrees(below: ["containers", "labels"])
     let labels = #"{"app.kubernetes.io/name":"web"}"#
     let texts = [1, 2].map {
@@ -29,7 +29,7 @@ private func address(_ value: JSONValue?) -> UInt? {
     #expect(address(first["other"]?[0]) != address(second["other"]?[0]))
   }
 
-  @Test func `a change of one value leaves the other as it was`() throws {
+  @Test func `modifying one value leaves the other unchanged`() throws {
     var subtrees = SharedSubtrees(below: ["containers"])
     let text = #"{"containers":[\#(container)]}"#
     let first = try share(text, &subtrees)
@@ -50,7 +50,7 @@ private func address(_ value: JSONValue?) -> UInt? {
     #expect(second["labels"]?["application"] == "two")
   }
 
-  @Test func `a value is refused alike with and without others before it`() throws {
+  @Test func `an invalid value is rejected regardless of previously shared subtrees`() throws {
     let broken = [
       #"{"labels":{"application":"one","application":"two"}}"#,
       #"{"labels":{"application":"one","tier":"web"}"#,
@@ -71,7 +71,7 @@ private func address(_ value: JSONValue?) -> UInt? {
     }
   }
 
-  @Test func `a subtree that was shared is too deep where it would be alone`() throws {
+  @Test func `the depth limit also applies to a shared subtree`() throws {
     func nested(_ levels: Int, _ inner: String) -> String {
       String(repeating: "[", count: levels) + inner + String(repeating: "]", count: levels)
     }
@@ -83,7 +83,7 @@ private func address(_ value: JSONValue?) -> UInt? {
     #expect(throws: JSONError.self) { try share(nested(215, labels), &subtrees) }
   }
 
-  @Test func `a subtree is kept while a value refers to it, and forgotten afterwards`() throws {
+  @Test func `a subtree is retained while a value refers to it, and evicted afterwards`() throws {
     var subtrees = SharedSubtrees(below: ["labels"])
     func labels(_ number: Int) -> String { #"{"labels":{"application":"number \#(number)"}}"# }
     let first = try share(labels(0), &subtrees)
@@ -125,7 +125,9 @@ private func address(_ value: JSONValue?) -> UInt? {
     #expect(first != (try share(#"{"labels":{"tier":"wex","application":"one"}}"#, &subtrees)))
   }
 
-  @Test(arguments: 0..<50) func `any value reads as without sharing`(seed: UInt64) throws {
+  @Test(arguments: 0..<50) func `any value parses the same with and without sharing`(seed: UInt64)
+    throws
+  {
     var random = PRNG(seed: seed)
     var subtrees = SharedSubtrees(below: ["a", "b", "c"])
     for _ in 0..<40 {
@@ -137,7 +139,9 @@ private func address(_ value: JSONValue?) -> UInt? {
   }
 
   /// The texts have a common prefix, so each is first compared with the previous one.
-  @Test(arguments: 0..<20) func `a damaged text reads as without sharing`(seed: UInt64) {
+  @Test(arguments: 0..<20) func `damaged text parses the same with and without sharing`(
+    seed: UInt64
+  ) {
     var random = PRNG(seed: seed)
     var subtrees = SharedSubtrees(below: ["a"])
     let start = #"{"a":{"long":"\#(String(repeating: "x", count: 130))","#
@@ -160,7 +164,7 @@ private func address(_ value: JSONValue?) -> UInt? {
     }
   }
 
-  @Test func `a value that the parser would refuse is not plainly readable`() throws {
+  @Test func `a value that the parser would reject is not plainly readable`() throws {
     let member = JSONObject.Member(name: "a", value: 1)
     #expect(JSONValue.object(JSONObject(distinct: [member])).isPlainlyReadable(depthMax: 1))
     let twice = JSONValue.object(JSONObject(distinct: [member, member]))
@@ -186,7 +190,7 @@ private func address(_ value: JSONValue?) -> UInt? {
     }
   }
 
-  @Test func `objects of many members find a name that comes twice`() throws {
+  @Test func `duplicate names are detected in objects with many members`() throws {
     let members = (0..<40).map { #""member \#($0)":\#($0)"# }
     let parsed = try JSONValue(parsing: Bytes("{\(members.joined(separator: ","))}"))
     #expect(parsed.object?.count == 40)

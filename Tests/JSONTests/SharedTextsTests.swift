@@ -11,10 +11,10 @@ private func address(_ value: JSONValue?) -> UInt? {
   value?.string?.utf8.withContiguousStorageIfAvailable { UInt(bitPattern: $0.baseAddress) }
 }
 
-@Suite struct `Sharing texts` {
+@Suite struct `Interning strings` {
   private let uid = "1b9d6bcd-bbfd-4b2d-9b5d-ab8dfbbd4bed"
 
-  @Test func `a uid that two objects have is held once`() throws {
+  @Test func `a UID common to two objects is stored once`() throws {
     var subtrees = SharedSubtrees(below: ["labels"])
     let first = try share(#"{"metadata":{"uid":"\#(uid)"}}"#, &subtrees)
     let second = try share(#"{"involvedObject":{"uid":"\#(uid)"}}"#, &subtrees)
@@ -24,7 +24,7 @@ private func address(_ value: JSONValue?) -> UInt? {
     #expect(address(alone["uid"]) != address(first["metadata"]?["uid"]))
   }
 
-  @Test func `an escaped text is the same one`() throws {
+  @Test func `differently escaped forms of a string share storage`() throws {
     var subtrees = SharedSubtrees(below: ["labels"])
     let values = try share(
       #"["a text with \"quotes\"","a text with \u0022quotes\u0022"]"#, &subtrees)
@@ -33,7 +33,7 @@ private func address(_ value: JSONValue?) -> UInt? {
   }
 
   /// These collide in the table, which hashes only the first and last eight bytes.
-  @Test func `texts that differ in the middle stay apart`() throws {
+  @Test func `strings that differ only in the middle stay distinct`() throws {
     var subtrees = SharedSubtrees(below: ["labels"])
     let texts = ["a", "b", "a", "é"].map { "12345678\($0.utf8.count == 1 ? $0 + "." : $0)12345678" }
     for text in texts + texts.reversed() {
@@ -41,7 +41,7 @@ private func address(_ value: JSONValue?) -> UInt? {
     }
   }
 
-  @Test func `what is no UTF-8 is refused also where a like text was read`() throws {
+  @Test func `invalid UTF-8 is rejected even if a similar string is interned`() throws {
     var subtrees = SharedSubtrees(below: ["labels"])
     _ = try share(#"["12345678..12345678"]"#, &subtrees)
     for wrong: [UInt8] in [[0xFF, 0xFE], [0xC3, 0x28], [0xED, 0xA0]] {
@@ -55,7 +55,9 @@ private func address(_ value: JSONValue?) -> UInt? {
 
   /// The lengths straddle the range of interned strings, which starts above `String`'s inline
   /// capacity.
-  @Test(arguments: [15, 16, 17, 63, 64, 65]) func `texts of any length`(count: Int) throws {
+  @Test(arguments: [15, 16, 17, 63, 64, 65]) func `strings of any length are parsed correctly`(
+    count: Int
+  ) throws {
     var subtrees = SharedSubtrees(below: ["labels"])
     for letter in ["x", "y", "x"] {
       let text = String(repeating: letter, count: count)
@@ -64,7 +66,7 @@ private func address(_ value: JSONValue?) -> UInt? {
   }
 
   /// The parser's stacks grow while parsing. Its results must not retain that capacity.
-  @Test func `objects and arrays have no more room than they need`() throws {
+  @Test func `parsed objects and arrays have no excess capacity`() throws {
     let inner = (0..<12).map { #"{"a":\#($0),"b":[\#($0)],"c":{}}"# }.joined(separator: ",")
     let first = try JSONValue(parsing: Bytes(#"{"first":{"list":[\#(inner)]},"second":1}"#))
     let members = try #require(first.object?.members)

@@ -65,7 +65,7 @@ private func randomString(_ random: inout PRNG) -> String {
 }
 
 @Suite struct `Reading YAML` {
-  @Test func `as PyYAML reads it`() throws {
+  @Test func `YAML is parsed as PyYAML parses it`() throws {
     let cases = try #require(try recorded()["read"]?.array)
     #expect(cases.count > 250)
     for example in cases {
@@ -83,7 +83,7 @@ private func randomString(_ random: inout PRNG) -> String {
   }
 
   /// Texts and values are those of Fixtures/yaml/record_kubectl.py.
-  @Test func `as kubectl reads it`() throws {
+  @Test func `YAML is parsed as kubectl parses it`() throws {
     let cases = try #require(try recorded("kubectl.json").array)
     #expect(cases.count > 250)
     for example in cases {
@@ -99,7 +99,7 @@ private func randomString(_ random: inout PRNG) -> String {
     }
   }
 
-  @Test func `what PyYAML refuses is refused, at its line or where it began`() throws {
+  @Test func `input that PyYAML rejects is rejected, at the error's line or start`() throws {
     let cases = try #require(try recorded()["refused"]?.array)
     #expect(cases.count > 25)
     for example in cases {
@@ -114,7 +114,7 @@ private func randomString(_ random: inout PRNG) -> String {
   }
 
   /// sigs.k8s.io/yaml, which kubectl uses for manifests, resolves plain scalars as in YAML 1.1.
-  @Test func `plain words mean what they mean to kubectl`() throws {
+  @Test func `plain scalars resolve as in kubectl`() throws {
     for randomString in ["y", "Y", "yes", "Yes", "YES", "on", "On", "ON", "true", "True", "TRUE"] {
       #expect(try parse("a: \(randomString)") == ["a": true])
       #expect(try parse("a: '\(randomString)'") == ["a": .string(randomString)])
@@ -139,7 +139,7 @@ private func randomString(_ random: inout PRNG) -> String {
     #expect(try parse("a: 1e999") == ["a": "1e999"])
   }
 
-  @Test func `JSON is read as JSON, tabs and surrogate pairs too`() throws {
+  @Test func `JSON input is parsed as JSON, including tabs and surrogate pairs`() throws {
     let text = "{\n\t\"a\": 1,\n\t\"b\": {\n\t\t\"c\": [1, 2, \"\\ud83d\\ude00\\/\"]\n\t}\n}\n"
     #expect(try parse(text) == JSONValue(parsing: Bytes(text)))
     let two = try YAMLDocument.documents(in: "{\"a\": 1}\n{\"a\": 2}{\"a\": 3}")
@@ -147,7 +147,7 @@ private func randomString(_ random: inout PRNG) -> String {
     #expect(try parse("a:  \t b  \n") == ["a": "b"])
   }
 
-  @Test func `of a key that comes twice the last one counts, and both are told`() throws {
+  @Test func `the last duplicate key wins, and both positions are reported`() throws {
     let document = try #require(
       try YAMLDocument.documents(in: "b: &b {a: 0}\na: 1\nc: {<<: *b, a: 5}\na: 3").first)
     #expect(document.value == ["b": ["a": 0], "a": 3, "c": ["a": 5]])
@@ -156,13 +156,13 @@ private func randomString(_ random: inout PRNG) -> String {
     #expect(document.positions.position(of: "a") == TextPosition(line: 4, column: 1))
   }
 
-  @Test func `keys are texts`() {
+  @Test func `keys must be convertible to strings`() {
     #expect(parseError("? [a]\n: b")?.reason == .nonScalarKey)
     #expect(parseError("null: b")?.reason == .nonScalarKey)
     #expect(parseError("a: 1\n<<: 5")?.reason == .badMerge)
   }
 
-  @Test func `errors say what was expected, and where`() {
+  @Test func `errors state what was expected, and where`() {
     let cases: [(String, String)] = [
       ("a: b: c", "line 1, column 5: a second ': ' on the same line is not allowed here"),
       ("a: [1, 2\n", "line 2, column 1: '[' or '{' opened on line 1 is not closed"),
@@ -183,7 +183,7 @@ private func randomString(_ random: inout PRNG) -> String {
     }
   }
 
-  @Test func `every bound holds`() {
+  @Test func `every parser limit is enforced`() {
     let bomb = (1...12).reduce("a0: &a0 [x, x]\n") { text, level in
       let alias = Array(repeating: "*a\(level - 1)", count: 10).joined(separator: ", ")
       return text + "a\(level): &a\(level) [\(alias)]\n"
@@ -227,7 +227,7 @@ private func randomString(_ random: inout PRNG) -> String {
     try YAMLDocument.documents(in: Bytes(bytes)).map(\.value)
   }
 
-  @Test func `UTF-8, UTF-16 and UTF-32 are read, with and without a mark`() throws {
+  @Test func `UTF-8, UTF-16 and UTF-32 are parsed with and without a byte-order mark`() throws {
     for form in Form.allCases {
       for mark in ["", "\u{FEFF}"] {
         #expect(try values(form.bytes(mark + Self.text)) == [Self.value], "\(form) \(mark.count)")
@@ -236,11 +236,11 @@ private func randomString(_ random: inout PRNG) -> String {
   }
 
   /// As in Go, each byte of an invalid sequence is replaced separately.
-  @Test func `bytes that are no text become U+FFFD each`() throws {
+  @Test func `each invalid byte of a binary value becomes U+FFFD`() throws {
     #expect(try values(Array("a: !!binary 4oJB".utf8)) == [["a": "\u{FFFD}\u{FFFD}A"]])
   }
 
-  @Test func `files put behind each other are documents of their own`() throws {
+  @Test func `concatenated files are separate documents`() throws {
     for first in Form.allCases {
       for second in Form.allCases {
         for text in [Self.text, "--- # x\n" + Self.text, "# x\n---\n" + Self.text] {
@@ -259,7 +259,7 @@ private func randomString(_ random: inout PRNG) -> String {
     #expect(try values(Array("a: 'x\u{FEFF}y'".utf8)) == [["a": "x\u{FEFF}y"]])
   }
 
-  @Test func `what is no text is refused where it stands`() {
+  @Test func `invalid encoding is rejected with its position`() {
     func error(_ bytes: [UInt8]) -> YAMLError? {
       do throws(YAMLError) {
         _ = try YAMLDocument.documents(in: Bytes(bytes))
@@ -277,12 +277,12 @@ private func randomString(_ random: inout PRNG) -> String {
   }
 }
 
-@Suite struct `Places of fields` {
+@Suite struct `Source positions of fields` {
   private func positions(_ text: String) throws -> FieldPositions {
     try #require(try YAMLDocument.documents(in: Bytes(text)).last).positions
   }
 
-  @Test func `a path names its key's line, a missing field its parent's`() throws {
+  @Test func `a path resolves to its key's line, and a missing field to its parent's`() throws {
     let locations = try positions(
       """
       # manifest
@@ -312,7 +312,7 @@ private func randomString(_ random: inout PRNG) -> String {
     }
   }
 
-  @Test func `JSON, later documents, list items and aliases have places too`() throws {
+  @Test func `JSON, later documents, list items and aliases also have positions`() throws {
     #expect(try positions("{\n \"a\": {\n  \"b\": 1}}").position(of: "a.b").line == 3)
     #expect(try positions("a: 1\n---\nb:\n  c: 1").position(of: "b.c").line == 4)
     let list = try positions("kind: List\nitems:\n- a: 1\n- a: 2\n  b: 3")
@@ -322,7 +322,7 @@ private func randomString(_ random: inout PRNG) -> String {
   }
 }
 
-@Suite struct `YAML from anyone` {
+@Suite struct `Untrusted YAML` {
   /// Any input is either parsed, or rejected at a line that exists.
   @Test func `mutated documents never trap`() throws {
     let texts = try #require(try recorded()["read"]?.array).compactMap { $0["yaml"]?.string }
@@ -353,7 +353,7 @@ private func randomString(_ random: inout PRNG) -> String {
     }
   }
 
-  @Test func `any JSON text means the same as YAML`() throws {
+  @Test func `any JSON text has the same value when parsed as YAML`() throws {
     var random = PRNG(seed: 11)
     for _ in 0..<500 {
       let value = randomValue(&random, depth: 0)
@@ -367,7 +367,7 @@ private func randomString(_ random: inout PRNG) -> String {
 }
 
 @Suite struct `Writing YAML` {
-  @Test func `as kubectl prints it`() {
+  @Test func `values are written as kubectl prints them`() {
     let value: JSONValue = [
       "a": ["x: y", "plain text", "", "true", "12", "1e3", "- a", "it's", "25%", "-c", "/dev/log"],
       "b": ["c": [["name": "main", "args": []], [:], [[1, 2]]], "d": nil],
@@ -412,7 +412,7 @@ private func randomString(_ random: inout PRNG) -> String {
         """)
   }
 
-  @Test func `what is written is read as it was`() throws {
+  @Test func `written YAML is parsed back unchanged`() throws {
     var random = PRNG(seed: 5)
     for _ in 0..<1_500 {
       let value = randomValue(&random, depth: 0)

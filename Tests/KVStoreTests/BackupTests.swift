@@ -35,7 +35,8 @@ import Testing
     return restored
   }
 
-  @Test func `holds every revision and lease of its start, whatever happens meanwhile`() throws {
+  @Test func `a backup has all revisions and leases as of its start, despite later changes`() throws
+  {
     let (store, reference) = (try makePopulatedStore(), try makePopulatedStore())
     var backup = try store.space.startBackup(identity: nil)
     let restored = try restore(&backup) {
@@ -53,7 +54,7 @@ import Testing
     #expect(try !held.isEmpty && restored.timeToLive(5, keys: true).keys == held)
   }
 
-  @Test func `that begins anew hands out no revision twice, and ends older watches`() throws {
+  @Test func `a restore with a revision bump reuses no revision and ends older watches`() throws {
     let store = try makePopulatedStore()
     var backup = try store.space.startBackup(identity: nil)
     let restored = try restore(&backup) {}

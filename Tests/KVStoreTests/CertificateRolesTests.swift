@@ -53,7 +53,7 @@ private func makeStoreWithRoles() throws -> Store {
     #expect(origins[2] == ["", ""])
   }
 
-  @Test func `a misspelled member is named in words`() {
+  @Test func `the error for a misspelled field names that field`() {
     let text = document.text.replacing(#""prefix""#, with: #""prefx""#, maxReplacements: 1)
     let error = #expect(throws: CertificateRolesError.self) {
       try CertificateRoles(parsing: Bytes(text))
@@ -63,7 +63,7 @@ private func makeStoreWithRoles() throws -> Store {
   }
 
   @Test(arguments: ["n2", "n10"])
-  func `a node reaches no other node's keys`(other: String) throws {
+  func `a node cannot access another node's keys`(other: String) throws {
     let store = try makeStoreWithRoles()
     store.identity = node("n1")
     let key = Bytes("/nodes/\(other)/actual/node")
@@ -101,7 +101,7 @@ private func makeStoreWithRoles() throws -> Store {
     #expect(store.space.watcherCount == 0)
   }
 
-  @Test func `a node reads and writes its own`() throws {
+  @Test func `a node reads and writes its own keys`() throws {
     let store = try makeStoreWithRoles()
     store.identity = node("n1")
     try store.put("/nodes/n1/actual/pods/p", "up", prevKv: true)
@@ -114,7 +114,7 @@ private func makeStoreWithRoles() throws -> Store {
     #expect(throws: KVError.permissionDenied) { try store.put("/network/services/x") }
   }
 
-  @Test func `the previous value needs reading and writing needs no reading`() throws {
+  @Test func `prev_kv requires read access, but a plain write does not`() throws {
     let store = try makeStoreWithRoles()
     store.identity = ClientIdentity(commonName: "w", organizations: ["writer"])
     try store.put("/logs/1", "x")
@@ -127,7 +127,8 @@ private func makeStoreWithRoles() throws -> Store {
     #expect(throws: KVError.permissionDenied) { try store.range("/a", "/c0") }
   }
 
-  @Test func `without a certificate nothing is allowed, without a document everything`() throws {
+  @Test func `roles deny a client without a certificate, and without roles all is allowed`() throws
+  {
     let store = try makeStoreWithRoles()
     store.identity = nil
     #expect(throws: KVError.permissionDenied) { try store.range("/network/x") }
@@ -144,7 +145,7 @@ private func makeStoreWithRoles() throws -> Store {
   }
 
   @Test(arguments: ["", "n1/actual", "/", "n1/../n2", "{cn}"])
-  func `a name cannot leave its place`(name: String) throws {
+  func `a crafted common name cannot escape its prefix`(name: String) throws {
     let store = try makeStoreWithRoles()
     store.identity = node(Bytes(name))
     for key in ["/nodes/n1/actual/node", "/nodes/n2/actual/node", "/nodes//actual/x"] as [Bytes] {
@@ -153,7 +154,7 @@ private func makeStoreWithRoles() throws -> Store {
     }
   }
 
-  @Test func `a lease is revoked and renewed only by who may write all its keys`() throws {
+  @Test func `revoking or renewing a lease requires write access to all its keys`() throws {
     let store = try makeStoreWithRoles()
     store.identity = root
     try store.grant(5, ttl: 60)
@@ -186,7 +187,7 @@ private func makeStoreWithRoles() throws -> Store {
     try store.revoke(5)
   }
 
-  @Test func `a grant opens exactly its key while it exists`() throws {
+  @Test func `a grant permits reading exactly its key while it exists`() throws {
     let store = try makeStoreWithRoles()
     let secret: Bytes = "/registry/secrets/ns/db"
     store.identity = node("n1")
@@ -212,7 +213,7 @@ private func makeStoreWithRoles() throws -> Store {
   }
 
   @Test(arguments: [false, true])
-  func `a watch that rests on a grant ends with it`(isCongested: Bool) throws {
+  func `a watch that depends on a grant ends when the grant is deleted`(isCongested: Bool) throws {
     let store = try makeStoreWithRoles()
     store.identity = root
     try store.put("/nodes/n1/grants/registry/secrets/ns/db")
@@ -258,7 +259,7 @@ private func makeStoreWithRoles() throws -> Store {
     #"{"roles": [{"name": "a", "permissions": [{"grants": "/g/{cn}", "access": "read"}]}]}"#,
     #"{"roles": [{"name": "a", "permissions": [{"key": "/{cn}/", "rangeEnd": "/{cn}0", "access": "read"}]}]}"#,
   ])
-  func `a placeholder must be a whole component`(text: String) {
+  func `a placeholder must be a complete path component`(text: String) {
     #expect(throws: CertificateRolesError.unsafePlaceholder(path: "roles[0].permissions[0]")) {
       try CertificateRoles(parsing: Bytes(text))
     }
@@ -274,7 +275,7 @@ private func makeStoreWithRoles() throws -> Store {
     #"{"roles": [{"name": "a", "permissions": [{"key": "b", "rangeEnd": "a", "access": "read"}]}]}"#,
     #"{"roles": [{"name": "a", "permissions": [{"grants": "/g", "access": "write"}]}]}"#,
   ])
-  func `other documents are refused`(text: String) {
+  func `malformed role documents are rejected`(text: String) {
     #expect(throws: CertificateRolesError.self) { try CertificateRoles(parsing: Bytes(text)) }
   }
 }

@@ -3,7 +3,7 @@ import EtcdAPI
 import KVStore
 import Testing
 
-@Suite struct `At the edges the key space answers as etcd` {
+@Suite struct `The key space matches etcd in edge cases` {
   private let store = Store()
 
   init() throws {
@@ -11,19 +11,19 @@ import Testing
     try store.compact(3)
   }
 
-  @Test func `a watch whose range ends before it begins is refused`() {
+  @Test func `a watch whose range ends before its start is rejected`() {
     store.watch(WatchCreateRequest(key: "b", rangeEnd: "a"))
     #expect(store.pump()[1]?.map(\.cancelReason) == ["mvcc: watcher range is empty"])
   }
 
-  @Test func `the cancel of a watch that a compaction ended is answered once`() {
+  @Test func `cancelling a watch that a compaction ended gets exactly one response`() {
     store.watch(WatchCreateRequest(key: "a", startRevision: 2))
     #expect(store.pump()[1]?.last?.compactRevision == 3)
     for _ in 0..<2 { store.send(.cancel(WatchCancelRequest(watchID: 0))) }
     #expect(store.pump()[1]?.map(\.canceled) == [true])
   }
 
-  @Test func `a revision below zero is compacted within a transaction only`() throws {
+  @Test func `a negative revision counts as compacted only within a transaction`() throws {
     let request = RangeRequest(key: "a", revision: -1)
     #expect(try store.range(request).count == 1)
     #expect(throws: KVError.compacted) {
@@ -32,7 +32,7 @@ import Testing
   }
 
   /// etcd 3.4 checks all puts first; 3.6 checks the operations in one pass (`checkTxn`).
-  @Test func `of two errors in a transaction the first one counts`() {
+  @Test func `the first of two errors in a transaction is reported`() {
     let read = RequestOp(request: .range(RangeRequest(key: "a", revision: 2)))
     let write = RequestOp(request: .put(PutRequest(key: "a", lease: 9)))
     #expect(throws: KVError.compacted) {
@@ -43,7 +43,7 @@ import Testing
     }
   }
 
-  @Test func `a sort target without an order cuts first, and with one sorts first`() throws {
+  @Test func `a sort target without an order applies the limit before sorting`() throws {
     var request = RangeRequest(key: "a", rangeEnd: "z", limit: 1, sortTarget: .mod)
     #expect(try store.range(request).kvs.map(\.key) == ["b"])
     request.sortOrder = .ascend

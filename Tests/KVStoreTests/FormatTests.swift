@@ -50,14 +50,14 @@ private let batch = CommandBatch(
     return written
   }
 
-  @Test func `a batch is written as ever`() throws {
+  @Test func `the batch encoding matches its golden file`() throws {
     var buffer = ByteBuffer()
     batch.encode(into: &buffer)
     let written = try golden("batch-1.bin", buffer.take())
     #expect(try CommandBatch(decoding: written) == batch)
   }
 
-  @Test func `users are written as ever`() throws {
+  @Test func `the encoding of users matches its golden file`() throws {
     let store = Store()
     let permission = AuthPermission(permType: .write, key: "a", rangeEnd: "b")
     let changes = [
@@ -86,7 +86,7 @@ private let batch = CommandBatch(
     #expect(try CommandBatch(decoding: try golden("batch-4.bin", buffer.take())) == withUsers)
   }
 
-  @Test func `a manifest and a segment are written as ever`() throws {
+  @Test func `the manifest and segment encodings match their golden files`() throws {
     let store = try makeFullStore()
     let checkpoint = store.space.checkpoint()
     let manifest = try golden("manifest-1.bin", checkpoint.manifest)
@@ -98,7 +98,7 @@ private let batch = CommandBatch(
   }
 
   @Test(arguments: UInt64(1)...4)
-  func `damaged batches are refused and never trap`(seed: UInt64) {
+  func `damaged batches are rejected and never trap`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var buffer = ByteBuffer()
     batch.encode(into: &buffer)
@@ -122,7 +122,7 @@ private let batch = CommandBatch(
 
   /// Checksums are recomputed, so that the damage reaches the code behind the checksum check.
   @Test(arguments: UInt64(1)...4)
-  func `damaged checkpoints are refused or read, and never trap`(seed: UInt64) throws {
+  func `damaged checkpoints are rejected or restored, and never trap`(seed: UInt64) throws {
     let store = try makeFullStore()
     let checkpoint = store.space.checkpoint()
     let segments = try checkpoint.segments.map { id in
@@ -152,7 +152,7 @@ private let batch = CommandBatch(
     #expect(restored > 0, "some damage must get through the checks to be of use")
   }
 
-  @Test func `a wrong checksum is named`() throws {
+  @Test func `a checksum mismatch is reported as such`() throws {
     let store = try makeFullStore()
     var manifest = store.space.checkpoint().manifest.array
     manifest[20] ^= 1

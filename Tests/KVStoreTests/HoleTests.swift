@@ -35,7 +35,7 @@ import Testing
     return restarted
   }
 
-  @Test func `rewrites a segment only once a quarter of it is stale`() throws {
+  @Test func `a segment is rewritten only once a quarter of it is stale`() throws {
     for round in 0..<3 {
       #expect(rewritten == 0)
       for number in stride(from: round, to: 1000, by: 10) {
@@ -49,7 +49,7 @@ import Testing
     #expect(rewritten == first.count)
   }
 
-  @Test func `brings no key back whose deletion is gone and whose value is a hole`() throws {
+  @Test func `a deleted key stays deleted when its old value remains as a hole`() throws {
     try store.delete("k1005")
     for _ in 0..<300 { try store.put("busy", "value") }
     try compact()
@@ -59,7 +59,7 @@ import Testing
     #expect(try again.range("k", "l").kvs == store.range("k", "l").kvs)
   }
 
-  @Test func `is completed by a defragmentation`() throws {
+  @Test func `a defragmentation removes the holes`() throws {
     try store.put("k1005", "second")
     try compact()
     let expected = try store.range("k", "l")

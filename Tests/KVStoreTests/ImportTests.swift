@@ -17,7 +17,9 @@ import Testing
     try store.apply(.importing, request)
   }
 
-  @Test func `keeps every number of a key, and watches go on behind the copy`() throws {
+  @Test func `an import preserves revisions and versions, and watches continue after the copy`()
+    throws
+  {
     store.watch(WatchCreateRequest(key: "other"), stream: 2)
     let copied = [Self.put("b", at: 7), Self.put("a", at: 40)]
     try apply(ImportRequest(events: copied))
@@ -37,7 +39,9 @@ import Testing
     #expect(try store.put("d").header?.revision == 52)
   }
 
-  @Test func `takes a request once, and none behind another client's write`() throws {
+  @Test func `an import request is idempotent, and is rejected after another client's write`()
+    throws
+  {
     let request = ImportRequest(events: [Self.put("a", at: 5)])
     #expect(try [apply(request), apply(request)].map(\.changes) == [1, 1])
     try store.put("foreign")
@@ -47,14 +51,14 @@ import Testing
   }
 
   @Test(arguments: [[9, 8], [1], [1 << 62]] as [[Int64]])
-  func `refuses revisions that make no history`(revisions: [Int64]) throws {
+  func `an import rejects out-of-order or out-of-range revisions`(revisions: [Int64]) throws {
     #expect(throws: KVError.importOutOfOrder) {
       try apply(ImportRequest(events: revisions.map { Self.put("a", at: $0) }))
     }
     #expect(try apply(ImportRequest()).changes == 0)
   }
 
-  @Test func `holds leases until its end gives them their time`() throws {
+  @Test func `imported leases do not expire until the last request sets their TTLs`() throws {
     try apply(
       ImportRequest(events: [Self.put("a", at: 5, lease: 1), Self.put("b", at: 6, lease: 2)]))
     store.advanceTime(seconds: 1_000_000)

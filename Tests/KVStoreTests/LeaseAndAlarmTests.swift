@@ -5,7 +5,8 @@ import Protobuf
 import Testing
 
 @Suite struct `Leases and alarms follow etcd` {
-  @Test func `a short TTL is raised, a long one refused, an identifier chosen`() throws {
+  @Test func `a short TTL is raised, a long TTL is rejected, and a missing ID is assigned`() throws
+  {
     let short = LeaseGrantRequest(ttl: -5).encoded
     let request = try RequestCheck.leaseGrant(short, ttlMin: 2, chosenID: 77)
     #expect(request.ttl == 2 && request.id == 77)
@@ -15,7 +16,7 @@ import Testing
     }
   }
 
-  @Test func `an identifier is used once at a time`() throws {
+  @Test func `a lease ID cannot be granted again until it is revoked`() throws {
     let store = Store()
     let response = try store.grant(5, ttl: 10)
     #expect(response.id == 5 && response.ttl == 10 && response.header?.revision == 1)
@@ -25,14 +26,14 @@ import Testing
     try store.grant(5, ttl: 10)
   }
 
-  @Test func `a missing lease is TTL 0 to a renewal and -1 to a question`() throws {
+  @Test func `a missing lease has TTL 0 in a renewal and -1 in a TimeToLive`() throws {
     let store = Store()
     #expect(try store.renew(6).ttl == 0)
     #expect(try store.timeToLive(6).ttl == -1)
     #expect(throws: KVError.leaseNotFound) { try store.put("a", lease: 6) }
   }
 
-  @Test func `a renewal holds the lease for its whole time again`() throws {
+  @Test func `a renewal resets the lease to its full TTL`() throws {
     let store = Store()
     try store.grant(5, ttl: 10)
     try store.put("a", lease: 5)
@@ -67,7 +68,7 @@ import Testing
 
   /// Simulator seed 1523: a member that had restored its state expired the leases in a different
   /// order than one that still had a renewed lease at its old queue position.
-  @Test func `leases that end in one batch end by expiry, also where one was renewed`() throws {
+  @Test func `leases in one batch expire in expiry order, even after a renewal`() throws {
     let store = Store()
     try store.grant(5, ttl: 10)
     try store.grant(6, ttl: 15)
@@ -93,7 +94,7 @@ import Testing
     #expect(response.leases.map(\.id) == [6, 7, 5])
   }
 
-  @Test func `without space puts and grants fail, deletions and compactions go on`() throws {
+  @Test func `NOSPACE rejects puts and grants, but allows deletions and compactions`() throws {
     let store = Store()
     try store.put("a")
     try store.put("b")
@@ -114,7 +115,7 @@ import Testing
   }
 
   /// As in etcd 3.4, so that the existing data can be recovered.
-  @Test func `a corrupt cluster takes no writes and serves what it has`() throws {
+  @Test func `a corrupt cluster rejects writes but serves reads`() throws {
     let store = Store()
     try store.put("a")
     let alarm = AlarmRequest(action: .activate, memberID: 7, alarm: .corrupt)
@@ -142,7 +143,7 @@ import Testing
     _ = try RequestCheck.transaction(request, operationsMax: operationsMax)
   }
 
-  @Test func `a key is written once`() throws {
+  @Test func `a Txn may write a key only once`() throws {
     #expect(throws: KVError.duplicateKey) { try Self.check([Self.put("a"), Self.put("a")]) }
     #expect(throws: KVError.duplicateKey) {
       try Self.check([Self.put("b"), Self.delete("a", "c")])
@@ -158,7 +159,7 @@ import Testing
     try Self.check([Self.put("c"), Self.delete("a", "c")])
   }
 
-  @Test func `operations are limited, nested ones by what the parent left`() throws {
+  @Test func `the operation limit of a nested Txn is reduced by its parent's operations`() throws {
     try Self.check([Self.put("a"), Self.put("b")], operationsMax: 2)
     #expect(throws: KVError.tooManyOperations) {
       try Self.check([Self.put("a"), Self.put("b")], operationsMax: 1)
@@ -170,7 +171,7 @@ import Testing
   }
 
   /// etcd issue 18667: such a Txn was half applied.
-  @Test func `a read at a compacted or future revision refuses the whole Txn`() throws {
+  @Test func `a read at a compacted or future revision rejects the whole Txn`() throws {
     let store = Store()
     for number in 0..<5 { try store.put("a", Bytes("\(number)")) }
     try store.compact(4)
@@ -184,7 +185,7 @@ import Testing
     #expect(try store.range("b").count == 0 && store.space.revision == 6)
   }
 
-  @Test func `compares of a range hold for every key of it`() throws {
+  @Test func `a range compare must hold for every key in the range`() throws {
     let store = Store()
     try store.put("a", "x")
     try store.put("b", "x")

@@ -6,7 +6,7 @@ import Testing
 /// Compares on a key's lease (etcd applyCompare). The fences of lease holders depend on them.
 @Suite struct `Compares of leases` {
   @Test(arguments: ["", "x"])
-  func `hold for the key's own lease only`(value: String) throws {
+  func `a lease compare holds only for the key's own lease`(value: String) throws {
     let store = Store()
     let id: Int64 = 0x3466_a89e_1ef2_c3e7
     let grant: LeaseGrantResponse = try store.apply(

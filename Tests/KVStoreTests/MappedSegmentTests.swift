@@ -49,7 +49,7 @@ private final class MappedCopy: MappedFile {
     return store
   }
 
-  @Test func `every revision reads as before`() throws {
+  @Test func `every revision reads the same from mapped segments`() throws {
     let store = try mapped()
     let plain = Store(segmentBytes: 1024)
     for number in 0..<200 { try plain.put(Bytes("key \(number % 50)"), Bytes("value \(number)")) }
@@ -63,7 +63,7 @@ private final class MappedCopy: MappedFile {
     #expect(checkpoint == expected)
   }
 
-  @Test func `writes and compactions go on`() throws {
+  @Test func `writes and compactions work with mapped segments`() throws {
     let store = try mapped()
     try store.put("key 7", "new")
     _ = try store.compact(store.space.revision)
@@ -74,7 +74,7 @@ private final class MappedCopy: MappedFile {
     #expect(found.first { $0.key == "key 8" }?.value == "value 158")
   }
 
-  @Test func `a file of other bytes is not taken`() throws {
+  @Test func `a file with different content is not mapped`() throws {
     let store = Store(segmentBytes: 1024)
     for number in 0..<40 { try store.put(Bytes("key \(number)"), Bytes("value \(number)")) }
     let id = try #require(unmapped(store).first)
@@ -86,7 +86,7 @@ private final class MappedCopy: MappedFile {
     #expect(unmapped(store).first == id)
   }
 
-  @Test func `what was looked at is given back`() throws {
+  @Test func `the pages of a mapped file are released after use`() throws {
     let store = Store(segmentBytes: 1024)
     for number in 0..<40 { try store.put(Bytes("key \(number)"), Bytes("value \(number)")) }
     let id = try #require(unmapped(store).first)
@@ -164,7 +164,7 @@ private final class MappedCopy: MappedFile {
   }
 
   @Test(arguments: Operation.allCases)
-  func `is detected or does not change the result`(operation: Operation) throws {
+  func `a bit flip is detected or does not change the result`(operation: Operation) throws {
     let (intact, original) = try makeStore()
     let expected = try run(operation, on: intact)
     var detected = 0
@@ -182,7 +182,7 @@ private final class MappedCopy: MappedFile {
   }
 
   @Test(arguments: [false, true])
-  func `is detected while a long response is being sent`(keysOnly: Bool) throws {
+  func `a bit flip is detected while a long response is being sent`(keysOnly: Bool) throws {
     // The header and the key of the first record.
     for bit in 8 * 8..<59 * 8 {
       let (store, file) = try makeStore()

@@ -7,9 +7,9 @@ import Testing
 /// Runs thousands of seeded steps against `Model`: writes, reads at old revisions, incremental
 /// compactions, leases, watches that start in the past, fall behind and catch up, and restarts from
 /// checkpoints.
-@Suite struct `Key space against a list of everything that happened` {
+@Suite struct `The key space compared with a reference model` {
   @Test(arguments: UInt64(1)...6)
-  func `every step agrees`(seed: UInt64) throws {
+  func `every step matches the model`(seed: UInt64) throws {
     var run = ModelRun(seed: seed)
     for step in 0..<900 { try run.step(step) }
     try run.compareAllRevisions()
@@ -17,9 +17,9 @@ import Testing
   }
 }
 
-@Suite struct `A range read in steps` {
+@Suite struct `An incremental range read` {
   @Test(arguments: UInt64(1)...10)
-  func `is the range at the revision where it began, whatever happens meanwhile`(
+  func `the result is the range at its start revision, despite later changes`(
     seed: UInt64
   ) throws {
     var random = PRNG(seed: seed)

@@ -7,13 +7,13 @@ import Testing
 
 /// Replays requests recorded from a real etcd (Fixtures/kvstore/record.py) and compares the
 /// responses byte for byte.
-@Suite struct `Answers are those of a recorded etcd` {
+@Suite struct `Responses recorded from etcd` {
   private static let directory = URL(filePath: #filePath)
     .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
     .appending(path: "Fixtures/kvstore")
 
   @Test(arguments: ["etcd-3.4.23-1", "etcd-3.4.23-2", "etcd-3.4.23-3"])
-  func `byte for byte`(name: String) throws {
+  func `the responses match the recording byte for byte`(name: String) throws {
     let text = try String(
       contentsOf: Self.directory.appending(path: name + ".txt"), encoding: .utf8)
     let lines = text.split(separator: "\n").filter { !$0.hasPrefix("#") }

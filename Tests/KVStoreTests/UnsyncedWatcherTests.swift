@@ -3,7 +3,7 @@ import EtcdAPI
 import KVStore
 import Testing
 
-@Suite struct `Watchers that are behind` {
+@Suite struct `Unsynced watchers` {
   /// Pumps until no work is left, and returns the number of pumps.
   private func pumps(of store: Store) -> Int {
     var count = 1
@@ -13,7 +13,7 @@ import Testing
 
   /// A pump reads 32,768 records. Separate scans for each watcher would take 600 pumps.
   @Test(arguments: [1, 1000] as [UInt64])
-  func `a thousand nodes read the log together`(streams: UInt64) throws {
+  func `a thousand watchers share their scans of the log`(streams: UInt64) throws {
     let store = Store()
     for number in 0..<20_000 { try store.put(Bytes("/\(number % 1000)/pod"), "x") }
     for node in 0..<UInt64(1000) {
@@ -26,7 +26,9 @@ import Testing
   }
 
   @Test(arguments: 1...6 as ClosedRange<UInt64>)
-  func `each hears its own events once and in order, whoever it reads with`(seed: UInt64) throws {
+  func `each watcher receives its events once and in order, even in shared scans`(seed: UInt64)
+    throws
+  {
     var random = PRNG(seed: seed)
     let store = Store()
     var history: [(key: Bytes, revision: Int64, isDelete: Bool)] = []

@@ -51,8 +51,7 @@ import Testing
     }
   }
 
-  @Test func `keep a token valid until the password changes or authentication is disabled`() throws
-  {
+  @Test func `a token is valid until the password changes or authentication is disabled`() throws {
     var app = client(token: "app")
     try grant("/more", "")
     #expect(put("/more", as: app) == .ok)
@@ -64,7 +63,7 @@ import Testing
     #expect(put("/more", as: app) == .invalidAuthToken)
   }
 
-  @Test func `do not give a deleted user's token to a new user of that name`() throws {
+  @Test func `a deleted user's token is not valid for a new user with the same name`() throws {
     let old = client(token: "app")
     try change(.deleteUser, AuthUserDeleteRequest(name: "app"))
     try change(.addUser, AuthUserAddRequest(name: "app"))
@@ -72,14 +71,14 @@ import Testing
     #expect(put("/app/k", as: old) == .invalidAuthToken)
   }
 
-  @Test func `give a certificate nothing unless its CN is trusted`() {
+  @Test func `a certificate grants no access unless its CN is trusted`() {
     var root = ClientIdentity(commonName: "root", organizations: ["root"])
     #expect(put("k", as: root) == .userNameEmpty)
     root.user = .certificate
     #expect(put("k", as: root) == .ok)
   }
 
-  @Test func `leave certificate roles in force, and never exceed them`() throws {
+  @Test func `user permissions neither reduce nor exceed certificate roles`() throws {
     try grant("/nodes/n1/a", "/nodes/n2/z")
     _ = try store.apply(.certificateRoles, Self.document)
     let node = ClientIdentity(commonName: "n1", organizations: ["node"], user: .certificate)
@@ -99,7 +98,7 @@ import Testing
 
   /// The model lists the permitted keys one by one.
   @Test(arguments: UInt64(1)...20)
-  func `permit a range only if the permissions cover all of it`(seed: UInt64) throws {
+  func `a range is permitted only if the permissions cover all of it`(seed: UInt64) throws {
     var random = PRNG(seed: seed)
     var readable: Set<Int> = []
     func key(_ number: Int) -> Bytes { Bytes([UInt8(100 + number)]) }
@@ -120,7 +119,7 @@ import Testing
     }
   }
 
-  @Test func `survive a checkpoint`() throws {
+  @Test func `users and roles are restored from a checkpoint`() throws {
     let (app, checkpoint) = (client(token: "app"), store.space.checkpoint())
     store.space = try KeySpaceRestorer(manifest: checkpoint.manifest).finish()
     #expect(store.space.tokenSecret == "the-secret")
@@ -128,7 +127,7 @@ import Testing
     #expect(try store.space.passwordHash(of: "app") == "$2a$app")
   }
 
-  @Test func `survive a backup, which lacks the token secret`() throws {
+  @Test func `users and roles are restored from a backup, which omits the token secret`() throws {
     var writing = try store.space.startBackup(identity: .store)
     var buffer = ByteBuffer()
     while !writing.isFinished { buffer.write(writing.next(bytesMax: 1_000)) }
@@ -142,7 +141,7 @@ import Testing
   }
 
   @Test(arguments: UInt64(1)...4)
-  func `never trap on a damaged manifest or change`(seed: UInt64) {
+  func `a corrupt manifest or auth change never causes a trap`(seed: UInt64) {
     var random = PRNG(seed: seed)
     let manifest = store.space.checkpoint().manifest.array.dropLast(4)
     var restored = 0

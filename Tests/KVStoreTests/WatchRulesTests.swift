@@ -4,8 +4,8 @@ import KVStore
 import Testing
 
 /// Tests etcd's watch semantics (the 3.6 API, and "API guarantees" on etcd.io).
-@Suite struct `Watches follow etcd` {
-  @Test func `ids count from 0 per stream and created comes first`() throws {
+@Suite struct `Watch compatibility with etcd` {
+  @Test func `watch IDs start at 0 on each stream and the created response comes first`() throws {
     let store = Store()
     try store.put("a", "1")
     store.watch(WatchCreateRequest(key: "a", startRevision: 2), stream: 1)
@@ -19,7 +19,7 @@ import Testing
     #expect(responses[2]?.first?.header?.revision == 2)
   }
 
-  @Test func `a client chooses an id once`() throws {
+  @Test func `a client-chosen watch ID must be unique on its stream`() throws {
     let store = Store()
     store.watch(WatchCreateRequest(key: "a", watchID: 1))
     store.watch(WatchCreateRequest(key: "b", watchID: 1))
@@ -32,7 +32,7 @@ import Testing
       responses[1].cancelReason == "mvcc: duplicate watch ID provided on the WatchStream")
   }
 
-  @Test func `cancelling answers, and an unknown id does not`() throws {
+  @Test func `canceling a watch sends a response unless the ID is unknown`() throws {
     let store = Store()
     store.watch(WatchCreateRequest(key: "a"))
     _ = store.pump()
@@ -45,7 +45,7 @@ import Testing
     #expect(store.pump().isEmpty)
   }
 
-  @Test func `a compacted start is created and then canceled`() throws {
+  @Test func `a watch from a compacted revision is created and then canceled`() throws {
     let store = Store()
     for number in 0..<6 { try store.put("a", Bytes("\(number)")) }
     try store.compact(5)
@@ -60,7 +60,7 @@ import Testing
   }
 
   /// etcd issues 18089 and 19179: a deletion at the compacted revision was lost.
-  @Test func `a watch may start at the compacted revision and sees its deletion`() throws {
+  @Test func `a watch from the compacted revision receives a deletion at that revision`() throws {
     let store = Store(segmentBytes: 1024)
     try store.put("a", "1")
     try store.delete("a")
@@ -73,7 +73,7 @@ import Testing
     #expect(try store.range("a", revision: 3).count == 0)
   }
 
-  @Test func `a compaction waits for watches that are yet to be told`() throws {
+  @Test func `compaction waits for watchers with undelivered events`() throws {
     let store = Store(segmentBytes: 1024)
     store.watch(WatchCreateRequest(key: "a"))
     _ = store.pump()
@@ -88,7 +88,7 @@ import Testing
     #expect(after < before)
   }
 
-  @Test func `a future start waits for its revision`() throws {
+  @Test func `a watch from a future revision waits for that revision`() throws {
     let store = Store()
     store.watch(WatchCreateRequest(key: "a", startRevision: 4))
     for number in 2...5 { try store.put("a", Bytes("\(number)")) }
@@ -107,7 +107,7 @@ import Testing
     #expect((responses[2] ?? []).flatMap(\.events).map(\.type) == [.put])
   }
 
-  @Test func `all events of a Txn share a response in the order of its operations`() throws {
+  @Test func `all events of a Txn are sent in one response, in operation order`() throws {
     let store = Store()
     try store.put("c", "old")
     store.watch(WatchCreateRequest(key: "\0", rangeEnd: "\0", prevKv: true))
@@ -126,7 +126,7 @@ import Testing
     #expect(responses[0].events[0].prevKv == nil)
   }
 
-  @Test func `a lease's end deletes in one revision with previous values`() throws {
+  @Test func `lease expiry deletes the keys in one revision and reports previous values`() throws {
     let store = Store()
     try store.grant(9, ttl: 5)
     for key in ["z", "a", "m"] as [Bytes] { try store.put(key, key, lease: 9) }
@@ -142,7 +142,7 @@ import Testing
     #expect(store.space.revision == 5)
   }
 
-  @Test func `a large revision is split only where fragments are asked for`() throws {
+  @Test func `a large revision is split only for watchers that requested fragments`() throws {
     let store = Store(segmentBytes: 1 << 20)
     let value = Bytes([UInt8](repeating: 0x61, count: 50_000))
     store.watch(WatchCreateRequest(key: "\0", rangeEnd: "\0"), stream: 1)
@@ -163,7 +163,8 @@ import Testing
   /// As in sendFragments of etcd 3.6, a fragment is smaller than the limit unless a single event
   /// exceeds it.
   @Test(arguments: [(2_000, [1, 1, 1, 1, 1, 1, 1, 1]), (8_400, [2, 2, 2, 2]), (1 << 20, [8])])
-  func `fragments are as large as one request may be`(_ limit: Int, _ counts: [Int]) throws {
+  func `watch fragments are bounded by the request size limit`(_ limit: Int, _ counts: [Int]) throws
+  {
     let store = Store(segmentBytes: 1 << 20)
     store.space.watchFragmentBytes = limit
     store.watch(WatchCreateRequest(key: "\0", rangeEnd: "\0", fragment: true))
@@ -179,7 +180,7 @@ import Testing
     #expect(parts.map(\.fragment) == counts.indices.map { $0 < counts.count - 1 })
   }
 
-  @Test func `progress is told once all watchers of the stream are synced`() throws {
+  @Test func `a progress response is sent after all watchers of the stream are synced`() throws {
     let store = Store()
     store.watch(WatchCreateRequest(key: "a"))
     _ = store.pump()
@@ -196,7 +197,7 @@ import Testing
     #expect(store.pump()[1]?.map(\.watchID) == [-1])
   }
 
-  @Test func `a quiet watch that asked for it is told the revision`() throws {
+  @Test func `an idle watch with progressNotify receives the current revision`() throws {
     let store = Store()
     store.watch(WatchCreateRequest(key: "a", progressNotify: true), stream: 1)
     store.watch(WatchCreateRequest(key: "a"), stream: 2)
@@ -211,7 +212,7 @@ import Testing
     #expect(store.pump().isEmpty)
   }
 
-  @Test func `a closed stream says nothing more`() throws {
+  @Test func `a closed watch stream receives no further responses`() throws {
     let store = Store()
     store.watch(WatchCreateRequest(key: "a"))
     store.send(.progress(WatchProgressRequest()))
@@ -222,7 +223,8 @@ import Testing
     #expect(store.space.watcherCount == 0 && store.space.watchStreamCount == 0)
   }
 
-  @Test func `a small budget serves streams in turn and loses nothing`() throws {
+  @Test func `with a small byte budget, streams are served round-robin and lose no events`() throws
+  {
     let store = Store()
     for number in 0..<300 { try store.put("a", Bytes("\(number)")) }
     for stream in 1...4 as ClosedRange<UInt64> {
@@ -234,7 +236,7 @@ import Testing
     }
   }
 
-  @Test func `an empty key watches from the first one`() throws {
+  @Test func `a range watch with an empty key starts at the first key`() throws {
     let store = Store()
     store.watch(WatchCreateRequest(key: "", rangeEnd: "\0"))
     try store.put("a")

@@ -4,8 +4,8 @@ import KVStore
 import Testing
 
 /// Tests the write semantics of etcd 3.6 (apply.go, v3rpc/key.go).
-@Suite struct `Writes follow etcd` {
-  @Test func `an empty store is at revision 1 and the first write makes 2`() throws {
+@Suite struct `Write compatibility with etcd` {
+  @Test func `an empty store is at revision 1 and the first write creates revision 2`() throws {
     let store = Store()
     #expect(store.space.revision == 1)
     let response = try store.put("a", "1")
@@ -13,7 +13,7 @@ import Testing
     #expect(store.space.revision == 2)
   }
 
-  @Test func `a put counts the version and keeps the create revision`() throws {
+  @Test func `a put increments the version and keeps the create revision`() throws {
     let store = Store()
     try store.put("a", "1")
     try store.put("b", "1")
@@ -30,7 +30,7 @@ import Testing
       ])
   }
 
-  @Test func `a put answers the previous value when asked`() throws {
+  @Test func `a put returns the previous value if requested`() throws {
     let store = Store()
     #expect(try store.put("a", "1", prevKv: true).prevKv == nil)
     let previous = try store.put("a", "2", prevKv: true).prevKv
@@ -38,7 +38,9 @@ import Testing
       previous == KeyValue(key: "a", createRevision: 2, modRevision: 2, version: 1, value: "1"))
   }
 
-  @Test func `ignored fields keep what was there and need a key`() throws {
+  @Test func `ignoreValue and ignoreLease keep the stored field and require an existing key`()
+    throws
+  {
     let store = Store()
     #expect(throws: KVError.keyNotFound) { try store.put("a", ignoreValue: true) }
     #expect(throws: KVError.keyNotFound) { try store.put("a", "1", ignoreLease: true) }
@@ -54,14 +56,14 @@ import Testing
     #expect(try store.range("a").kvs.first?.lease == 5)
   }
 
-  @Test func `deleting nothing keeps the revision`() throws {
+  @Test func `a delete that matches no key does not change the revision`() throws {
     let store = Store()
     try store.put("a")
     let response = try store.delete("b", "z")
     #expect(response.deleted == 0 && response.header?.revision == 2)
   }
 
-  @Test func `a range deletion is one revision`() throws {
+  @Test func `a range deletion creates one revision`() throws {
     let store = Store()
     for key in ["a", "b", "c"] as [Bytes] { try store.put(key, key) }
     let response = try store.delete("a", "c", prevKv: true)
@@ -70,14 +72,14 @@ import Testing
     #expect(try store.range("a", "\0").kvs.map(\.key) == ["c"])
   }
 
-  @Test func `an empty key is refused`() throws {
+  @Test func `an empty key is rejected`() throws {
     let store = Store()
     #expect(throws: KVError.keyNotProvided) { try store.put("") }
     #expect(throws: KVError.keyNotProvided) { try store.delete("") }
     #expect(throws: KVError.keyNotProvided) { try store.range("") }
   }
 
-  @Test func `a compaction refuses what is compacted and what is to come`() throws {
+  @Test func `compaction rejects compacted and future revisions`() throws {
     let store = Store()
     for number in 0..<5 { try store.put("a", Bytes("\(number)")) }
     try store.compact(4)

@@ -20,7 +20,7 @@ import Testing
     simulation.log = []
   }
 
-  @Test func `runs a change and a deletion once each`() {
+  @Test func `the reconciler runs once for a change and once for a deletion`() {
     simulation.setDesired("a", "z")
     simulation.setDesired("b", nil)
     simulation.run(seconds: 60)
@@ -29,7 +29,7 @@ import Testing
     #expect(simulation.markers == ["a"])
   }
 
-  @Test func `coalesces changes during a run, and stores each result with its revision`() {
+  @Test func `changes during a run are coalesced, and each result is stored with its revision`() {
     simulation.hangingKeys = ["a"]
     for value in ["1", "2", "3", "4"] {
       simulation.setDesired("a", value)
@@ -42,7 +42,7 @@ import Testing
     #expect(simulation.record("a").revision == simulation.store.pairs["/d/a"]?.modRevision)
   }
 
-  @Test func `makes progress on a key that changes during every run`() {
+  @Test func `the reconciler makes progress on a key that changes during every run`() {
     for number in 1...100 {
       simulation.setDesired("a", "\(number)")
       simulation.step()
@@ -50,7 +50,7 @@ import Testing
     #expect(simulation.actual["a"].flatMap { Int($0) } ?? 0 > 90)
   }
 
-  @Test func `records the revision of a value that is written again, without a run`() {
+  @Test func `rewriting the same value updates the recorded revision without a run`() {
     simulation.setDesired("a", "x")
     let revision = simulation.store.revision
     simulation.run()
@@ -61,7 +61,7 @@ import Testing
     EtcdStatus.requestTooLarge,
     EtcdStatus(code: 8, text: "grpc: received message larger than max (1300 vs. 1000)"),
   ])
-  func `stores an output that fits only without the desired value`(error: EtcdStatus) {
+  func `an output is stored even if it fits only without the desired value`(error: EtcdStatus) {
     simulation.store.requestLimit = (1000, error)
     simulation.setDesired("a", String(repeating: "x", count: 600))
     simulation.setDesired("b", String(repeating: "y", count: 1200))
@@ -70,7 +70,7 @@ import Testing
     #expect(simulation.log.count { $0.hasPrefix("a=") } == 1)
   }
 
-  @Test func `records the last error of a key until a run succeeds`() {
+  @Test func `the last error of a key is recorded until a run succeeds`() {
     let before = simulation.record("a").revision
     simulation.failingKeys = ["a"]
     simulation.setDesired("a", "z")
@@ -85,7 +85,7 @@ import Testing
     #expect(simulation.record("a").error == nil && simulation.record("a").revision == revision)
   }
 
-  @Test func `runs a changed key at once while many failing keys hang`() {
+  @Test func `a changed key runs immediately while many failing keys hang`() {
     simulation.failingKeys = Set((0..<32).map { "h\($0)" })
     for key in simulation.failingKeys.sorted() { simulation.setDesired(key, "v") }
     simulation.run(seconds: 10)
@@ -96,7 +96,7 @@ import Testing
     #expect(simulation.actual["a"] == "Z")
   }
 
-  @Test func `gives a new leader's deletion the previous value and output, and a larger token`()
+  @Test func `a new leader's delete run gets the previous value and output, and a larger token`()
     throws
   {
     let first = try #require(simulation.lastRun)
@@ -110,7 +110,7 @@ import Testing
     #expect(run.fencingToken > first.fencingToken && run.revision > first.revision)
   }
 
-  @Test func `runs a key again when its program asks for that`() {
+  @Test func `a key runs again when its program requests a requeue`() {
     simulation.requeueAfter = .seconds(10)
     simulation.setDesired("a", "z")
     simulation.run(seconds: 5)
@@ -121,7 +121,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func `changes actual keys that it did not write only if it adopts them`(adopts: Bool) {
+  func `actual keys that other clients wrote are changed only with adoptsKeys`(adopts: Bool) {
     simulation.kill(leader)
     simulation.store.set("/a/undesired", "other")
     simulation.store.set("/a/desired", "other")
@@ -137,7 +137,7 @@ import Testing
     #expect(simulation.actual["desired"] == "Z")
   }
 
-  @Test func `deletes a key whose marker an earlier release wrote`() {
+  @Test func `the reconciler deletes a key whose marker an earlier release wrote`() {
     simulation.kill(leader)
     simulation.store.set("/reconcilers/%2Fa%2F/keys/old", "")
     simulation.store.set("/a/old", "OLD")
@@ -146,7 +146,7 @@ import Testing
     #expect(simulation.log.contains("-old") && simulation.actual["old"] == nil)
   }
 
-  @Test func `with runsOnce runs each key once, and names those that failed`() {
+  @Test func `with runsOnce, each key runs once and the failed keys are reported`() {
     simulation.kill(leader)
     simulation.failingKeys = ["a"]
     simulation.configuration.runsOnce = true
@@ -156,7 +156,7 @@ import Testing
     #expect(once.failure == .notReconciled(keys: ["a"]) && simulation.record("a").error != nil)
   }
 
-  @Test func `with runsOnce fails if another replica stays the leader`() {
+  @Test func `with runsOnce, the reconciler fails if another replica remains the leader`() {
     simulation.configuration.runsOnce = true
     let once = simulation.start()
     simulation.run(seconds: 65)
@@ -164,7 +164,7 @@ import Testing
   }
 
   @Test(arguments: ["z", nil])
-  func `retries a failing key with backoff while others proceed`(value: String?) {
+  func `a failing key is retried with backoff while other keys proceed`(value: String?) {
     simulation.failingKeys = ["a"]
     simulation.setDesired("a", value)
     simulation.setDesired("c", "w")
@@ -179,7 +179,7 @@ import Testing
     #expect(leader.core.status.failingKeys == 0)
   }
 
-  @Test func `cancels a run at the timeout and retries it`() {
+  @Test func `a run is canceled at the timeout and retried`() {
     simulation.hangingKeys = ["a"]
     simulation.setDesired("a", "z")
     simulation.run(seconds: 59)
@@ -189,14 +189,14 @@ import Testing
     #expect(leader.core.status.counters.timedOutRuns == 1)
   }
 
-  @Test func `fails a run whose output is too large`() {
+  @Test func `a run fails if its output is too large`() {
     simulation.setDesired("a", String(repeating: "x", count: PrefixReconciler.outputBytesMax + 1))
     simulation.run(seconds: 0.15)
     #expect(simulation.actual["a"] == "X")
     #expect(leader.core.status.counters.failedRuns == 1)
   }
 
-  @Test func `restores actual keys that another client changed or deleted`() {
+  @Test func `the reconciler restores actual keys that another client changed or deleted`() {
     simulation.store.set("/a/a", "other")
     simulation.store.set("/a/b", nil)
     simulation.run()
@@ -204,7 +204,7 @@ import Testing
     #expect(simulation.actual == ["a": "X", "b": "Y"])
   }
 
-  @Test func `after a restart runs changed keys first, and rewrites no unchanged value`() {
+  @Test func `after a restart, changed keys run first and unchanged values are not rewritten`() {
     simulation.kill(leader)
     simulation.setDesired("b", "z")
     simulation.configuration.concurrency = 1
@@ -214,7 +214,7 @@ import Testing
     #expect(successor.core.status.counters.writes == 1)
   }
 
-  @Test func `deletes a key whose run never reported before a crash`() {
+  @Test func `a key is deleted even if its run did not finish before a crash`() {
     simulation.hangingKeys = ["c"]
     simulation.setDesired("c", "z")
     simulation.run()
@@ -226,7 +226,7 @@ import Testing
     #expect(simulation.log.filter { $0.contains("c") } == ["c=z", "-c"])
   }
 
-  @Test func `after a compaction runs only the keys that changed`() {
+  @Test func `after a compaction, only the changed keys run`() {
     simulation.setDesired("b", nil)
     simulation.setDesired("c", "z")
     simulation.store.compacted = simulation.store.revision
@@ -234,7 +234,7 @@ import Testing
     #expect(simulation.log == ["-b", "c=z"])
   }
 
-  @Test func `hands over at once when it is stopped`() {
+  @Test func `a stopped leader hands over leadership immediately`() {
     let standby = simulation.start()
     simulation.hangingKeys = ["a"]
     simulation.setDesired("a", "z")
@@ -246,7 +246,7 @@ import Testing
     #expect(standby.core.status.isLeader)
   }
 
-  @Test func `cancels its runs before its lease expires when it is cut off`() {
+  @Test func `a partitioned leader cancels its runs before its lease expires`() {
     simulation.hangingKeys = ["a"]
     simulation.setDesired("a", "z")
     simulation.run()
@@ -259,7 +259,7 @@ import Testing
     #expect(simulation.store.values("/reconcilers/%2Fa%2F/election/").count == 1)
   }
 
-  @Test func `is fenced when its lease is revoked without its knowledge`() {
+  @Test func `a leader's writes are fenced when its lease is revoked without notice`() {
     // The next renewal must come after the write.
     simulation.run(seconds: 0.25)
     simulation.setDesired("a", "z")
@@ -271,7 +271,7 @@ import Testing
     #expect(simulation.actual["a"] == "X")
   }
 
-  @Test func `skips keys that a program cannot be given`() {
+  @Test func `keys that cannot be passed to a program are skipped`() {
     for key: [UInt8] in [[], [0x61, 0], [0xFF], Array(repeating: 0x61, count: 4097)] {
       simulation.store.set(Bytes(Array("/d/".utf8) + key), "x")
     }
@@ -280,7 +280,7 @@ import Testing
     #expect(leader.core.status.skippedKeys == 4)
   }
 
-  @Test func `runs unchanged keys at the resync interval`() {
+  @Test func `unchanged keys run again at the resync interval`() {
     simulation.kill(leader)
     simulation.store.revoke(1)
     simulation.configuration.resync = .seconds(10)
@@ -289,7 +289,7 @@ import Testing
     #expect(simulation.log.count { $0 == "a=x" } == 3)
   }
 
-  @Test func `refuses another desired prefix for the same actual prefix`() throws {
+  @Test func `a second desired prefix for the same actual prefix is rejected`() throws {
     simulation.configuration = PrefixReconciler.Configuration(
       keys: try ReconcilerKeys(desired: "/typo/", actual: "/a/"), identity: "other", entropy: 2)
     let other = simulation.start()
@@ -298,7 +298,7 @@ import Testing
       other.failure == .boundToOtherPrefix(desired: "/d/", key: "/reconcilers/%2Fa%2F/desired"))
   }
 
-  @Test func `stops and leaves the election when a list is denied`() {
+  @Test func `the reconciler stops and leaves the election when a list is denied`() {
     simulation.store.deniedPrefix = "/d/"
     simulation.store.revoke(1)
     simulation.run(seconds: 2)
@@ -321,7 +321,7 @@ import Testing
     simulation.log = []
   }
 
-  @Test func `runs once for a burst of changes`() {
+  @Test func `a burst of changes causes one run`() {
     simulation.setDesired("b", "\"2\"")
     simulation.step()
     simulation.setDesired("a", "1")
@@ -330,14 +330,14 @@ import Testing
     #expect(simulation.record("all").batchKeys == 2)
   }
 
-  @Test func `removes the keys of an earlier mode without running the program`() {
+  @Test func `keys from an earlier mode are removed without running the program`() {
     simulation.store.set("/a/old", "OLD")
     simulation.store.set("/reconcilers/%2Fa%2F/keys/old", "")
     simulation.run()
     #expect(simulation.log == [] && Array(simulation.actual.keys) == ["all"])
   }
 
-  @Test func `is not starved by constant changes`() {
+  @Test func `constant changes do not starve the batch run`() {
     for number in 1...200 {
       simulation.setDesired("a", "\(number)")
       simulation.step()
@@ -351,13 +351,13 @@ import Testing
     ("", "/a/"), ("/d/", ""), ("/d/", "/d/"), ("/d/", "/d/a/"), ("/app", "/a"), ("/d", "/d\u{301}"),
     ("d/", "/"), ("/rec", "a/"), ("/d/", "/registry/pods/"),
   ])
-  func `may not be empty, overlap or be reserved`(desired: String, actual: String) {
+  func `prefixes must not be empty, overlapping or reserved`(desired: String, actual: String) {
     #expect(throws: ReconcilerKeys.Failure.self) {
       try ReconcilerKeys(desired: desired, actual: actual)
     }
   }
 
-  @Test func `give each actual prefix its own state`() throws {
+  @Test func `each actual prefix has its own state prefix`() throws {
     let keys = try ReconcilerKeys(desired: "/registry/pods/", actual: "/a-1/é %2F")
     #expect(keys.state == "/reconcilers/%2Fa-1%2F%C3%A9%20%252F/")
   }

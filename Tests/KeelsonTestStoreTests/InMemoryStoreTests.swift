@@ -13,7 +13,8 @@ import Testing
     return try await changes.next()
   }
 
-  @Test func `numbers revisions as etcd does, and watches from one`() async throws {
+  @Test func `the store numbers revisions as etcd does and can watch from a revision`() async throws
+  {
     #expect(try await store.put("a", [1]) == 2)
     #expect(try await store.put("a", [2]) == 3)
     let entry = Store.Entry(key: "a", value: [2], createRevision: 2, modRevision: 3)
@@ -21,7 +22,7 @@ import Testing
     #expect(try await firstChange(of: "a", after: 2) == .put(entry))
   }
 
-  @Test func `runs the branch of a transaction that the comparisons select`() async throws {
+  @Test func `a transaction runs the branch that its comparisons select`() async throws {
     try await store.execute(then: [.put("p/a", [1]), .put([0x70, 0x2F, 0xFF], [2])])
     let failed = try await store.execute(
       if: [.value(.prefix("p/"), .less, [2])], then: [.delete(.prefix("p/"))],
@@ -37,7 +38,7 @@ import Testing
     #expect(deleted.responses[0].entries.map(\.value) == [[3], [2]])
   }
 
-  @Test func `expires a lease that nobody renews`() async throws {
+  @Test func `a lease expires if it is not renewed`() async throws {
     let revision = try await store.put("a", [], lease: store.grantLease(seconds: 2))
     guard case .delete? = try await firstChange(of: "a", after: revision) else {
       Issue.record("the key was not deleted")
@@ -45,7 +46,7 @@ import Testing
     }
   }
 
-  @Test func `gives a lock to one task at a time, with rising tokens`() async throws {
+  @Test func `a lock is held by one task at a time, with increasing tokens`() async throws {
     let tokens = Mutex<[Int64]>([])
     try await withThrowingTaskGroup { group in
       for _ in 0..<20 {
@@ -66,7 +67,7 @@ import Testing
     #expect(try await store.holder(ofLock: "l") == nil)
   }
 
-  @Test func `cancels the holder of a lock whose key is deleted`() async throws {
+  @Test func `deleting a lock's key cancels the task that holds the lock`() async throws {
     let error = await #expect(throws: Store.Failure.self) {
       try await store.withLock("l") { [store] lock in
         try await store.delete(lock.key)
@@ -86,7 +87,7 @@ import Testing
     func delete(key: String, context: ReconcileContext) {}
   }
 
-  @Test func `runs a reconciler with its context and log, and stops it when it is closed`()
+  @Test func `a reconciler runs with its context and log, and stops when the store closes`()
     async throws
   {
     let (messages, sink) = AsyncStream.makeStream(of: String.self)

@@ -38,7 +38,7 @@ import Testing
   }
 
   @Test(arguments: [1, 7, 4096])
-  mutating func `a watch is resumed behind its last whole event`(size: Int) {
+  mutating func `a watch resumes after its last complete event`(size: Int) {
     list()
     let (added, removed) = (pod("a", at: "6"), pod("a", at: "7"))
     let body = line("ADDED", added) + line("DELETED", removed) + line("BOOKMARK", pod("", at: "9"))
@@ -50,14 +50,14 @@ import Testing
     #expect(next == [.changed(added)])
   }
 
-  @Test mutating func `a compacted version leads to a new list, and is no failure`() {
+  @Test mutating func `a compacted resource version causes a relist and is not a failure`() {
     list()
     let changes = respond(200, line("ERROR", ["code": 410, "message": "too old"]))
     #expect(changes == [])
     list()
   }
 
-  @Test mutating func `a refusal is told, and keeps the version`() {
+  @Test mutating func `an error response is reported and the resource version is kept`() {
     list()
     let changes = respond(503, #"{"message": "stopping"}"# + "\n")
     #expect(changes == [.interrupted(APIFailure("stopping", status: 503))])
@@ -65,7 +65,7 @@ import Testing
     #expect(follower.target.hasSuffix("&resourceVersion=5"))
   }
 
-  @Test func `a new list replaces all of a copy`() {
+  @Test func `a new list replaces all objects in the local copy`() {
     var copy = CollectionCache()
     copy.apply(.changed(pod("gone", at: "1")))
     copy.apply(.listed([pod("c", at: "2"), pod("b", at: "3")]))

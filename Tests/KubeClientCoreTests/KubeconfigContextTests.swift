@@ -17,7 +17,8 @@ import Testing
     return try KubeconfigContext(context, in: Bytes(text), directory: "/home/ada")
   }
 
-  @Test func `files lie beside the kubeconfig, and data takes a file's place`() throws {
+  @Test func `file paths are relative to the kubeconfig, and inline data overrides a file`() throws
+  {
     let context = try read(user: "client-certificate: /c, client-key: k, client-key-data: a2V5")
     #expect(context.authority == .file("/home/ada/ca.crt"))
     #expect(context.certificate == .file("/c"))
@@ -33,7 +34,9 @@ import Testing
     ("client-key: k", "work", "client-certificate and client-key must be set together"),
     ("client-key-data: '%'", "work", "client-key-data is not valid base64"),
   ])
-  func `a fault is named`(user: String, context: String, message: String) {
+  func `an invalid kubeconfig fails with a message that names the problem`(
+    user: String, context: String, message: String
+  ) {
     let failure = #expect(throws: APIFailure.self) { try read(user: user, context: context) }
     #expect(failure?.description.hasPrefix(message) == true)
   }

@@ -1,7 +1,7 @@
 import Linux
 import Testing
 
-@Suite struct `Addresses as text` {
+@Suite struct `Address parsing and formatting` {
   // RFC 5952 sections 1, 2.1, 4 and 5; RFC 4291 section 2.2.
   @Test(arguments: [
     ("2001:db8:0:0:1:0:0:1", "2001:db8::1:0:0:1"), ("2001:0db8::0001", "2001:db8::1"),
@@ -12,7 +12,9 @@ import Testing
     ("255.255.255.255", "255.255.255.255"), ("1:2:3:4:5:6:7:8", "1:2:3:4:5:6:7:8"),
     ("1:2:3:4:5:6:7::", "1:2:3:4:5:6:7:0"),
   ])
-  func `good text is read and written canonically`(_ text: String, _ canonical: String) {
+  func `a valid address is parsed and formatted in canonical form`(
+    _ text: String, _ canonical: String
+  ) {
     #expect(SocketHost(text)?.description == canonical)
   }
 
@@ -21,7 +23,7 @@ import Testing
     "1::2::3", "12345::", "g::", "1:2:3:4:5:6:7", "1:2:3:4:5:6:7:8:9", "1:2:3:4:5:6:7:8::",
     "::1.2.3", "1.2.3.4::", "::1 ", "[::1]", "fe80::1%eth0", "-1::", "::+1", " 1.2.3.4", "１.2.3.4",
   ])
-  func `bad text is no address`(_ text: String) {
+  func `an invalid address is rejected`(_ text: String) {
     #expect(SocketHost(text) == nil)
   }
 
@@ -30,18 +32,18 @@ import Testing
     #expect(SocketHost("::102")?.octets == Array(repeating: 0, count: 14) + [1, 2])
   }
 
-  @Test func `a socket's address has brackets around IPv6 only`() {
+  @Test func `a socket address has brackets only around an IPv6 host`() {
     #expect(SocketAddress(.loopbackV6, port: 2379).description == "[::1]:2379")
     #expect(SocketAddress(.loopbackV4, port: 2379).description == "127.0.0.1:2379")
   }
 
-  @Test func `localhost is both loopbacks, without a resolver`() throws {
+  @Test func `localhost resolves to both loopback addresses without a resolver`() throws {
     let found = try Resolver.resolve("localhost", port: 7)
     #expect(
       found == [SocketAddress(.loopbackV4, port: 7), SocketAddress(.loopbackV6, port: 7)])
   }
 
-  @Test func `a name that cannot exist says why`() {
+  @Test func `resolving an invalid name fails with a reason`() {
     // RFC 6761 section 6.4: `invalid.` never resolves.
     do {
       let found = try Resolver.resolve("nothing.invalid", port: 1)

@@ -4,7 +4,7 @@ import Testing
 
 /// Uses a tree of regular files instead of cgroup v2, so written content can be read back
 /// unchanged.
-@Suite struct `Controllers of cgroup v2` {
+@Suite struct `cgroup v2 controller delegation` {
   private struct Tree {
     let root: String
     let hierarchy: CgroupHierarchy
@@ -26,7 +26,7 @@ import Testing
 
   /// cgroups(7): child cgroups have only the controllers listed in the parent's
   /// cgroup.subtree_control.
-  @Test func `are enabled from the top down where the root lacks them`() throws {
+  @Test func `controllers that the root lacks are enabled from the top down`() throws {
     let tree = try Tree(top: "memory pids\n", below: "")
     #expect(tree.hierarchy.delegate(["cpu"], below: tree.root + "/keelson").isEmpty)
     #expect(try tree.text("").hasPrefix("+cpu"))
@@ -34,14 +34,14 @@ import Testing
     try Files.removeTree(tree.root)
   }
 
-  @Test func `that are there are left alone`() throws {
+  @Test func `controllers that are already enabled are not written again`() throws {
     let tree = try Tree(top: "cpu memory\n", below: "cpu memory\n")
     #expect(tree.hierarchy.delegate(["cpu", "memory"], below: tree.root + "/keelson").isEmpty)
     #expect(try tree.text("") == "cpu memory\n" && tree.text("keelson/") == "cpu memory\n")
     try Files.removeTree(tree.root)
   }
 
-  @Test func `that cannot be enabled are named, with the file that refuses`() throws {
+  @Test func `controllers that cannot be enabled are reported with the failing file`() throws {
     let tree = try Tree(top: "memory\n", below: "memory\n")
     try Files.remove(tree.root + "/cgroup.subtree_control")
     let missing = tree.hierarchy.delegate(["memory"], below: tree.root + "/keelson")

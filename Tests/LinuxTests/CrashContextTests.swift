@@ -15,7 +15,7 @@ import Testing
     }
   }
 
-  @Test func `aborts one long piece of work and names it`() async {
+  @Test func `one long operation is aborted and named in the log`() async {
     let result = await #expect(processExitsWith: .failure, observing: [\.standardErrorContent]) {
       try Self.work(changingContext: false)
     }
@@ -24,7 +24,7 @@ import Testing
     #expect(log.contains("crashed while processing key a\n"))
   }
 
-  @Test func `allows many short ones with the same description`() async {
+  @Test func `many short operations with the same description are not aborted`() async {
     await #expect(processExitsWith: .success) { try Self.work(changingContext: true) }
   }
 }

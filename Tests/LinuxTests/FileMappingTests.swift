@@ -10,7 +10,7 @@ import Testing
     try body(path)
   }
 
-  @Test func `a mapping has the file's bytes, also after its pages were released`() throws {
+  @Test func `a mapping contains the file's bytes, even after its pages are released`() throws {
     let content = (0..<100_000).map { UInt8(truncatingIfNeeded: $0 &* 7) }
     try withFile(content) { path in
       let mapping = try FileMapping(path)
@@ -20,7 +20,7 @@ import Testing
     }
   }
 
-  @Test func `a mapping outlives the file's name`() throws {
+  @Test func `a mapping remains valid after the file is removed`() throws {
     let content: [UInt8] = Array("kept".utf8)
     var mapping: FileMapping?
     try withFile(content) { path in mapping = try FileMapping(path) }
@@ -28,7 +28,7 @@ import Testing
     #expect(Array(kept.bytes) == content)
   }
 
-  @Test func `an empty file is mapped, a missing one is not`() throws {
+  @Test func `an empty file can be mapped and a missing file cannot`() throws {
     try withFile([]) { path in
       let mapping = try FileMapping(path)
       #expect(mapping.bytes.count == 0)
@@ -37,8 +37,8 @@ import Testing
   }
 }
 
-@Suite struct `A page that is written like memory` {
-  @Test func `is in the file at once, and outlives the mapping`() throws {
+@Suite struct `A shared memory-mapped page` {
+  @Test func `a write reaches the file immediately and persists after unmapping`() throws {
     let path = "/tmp/keelson-page-\(Machine.processID)-\(Machine.randomWord())"
     try Files.replace(path, with: Bytes([UInt8](repeating: 0, count: 64)))
     defer { #expect(throws: Never.self) { try Files.remove(path) } }
@@ -51,13 +51,13 @@ import Testing
     #expect(try Files.read(path).dropFirst(60) == "last")
   }
 
-  @Test func `is refused where the file system maps no files`() {
+  @Test func `mapping fails on a file system that does not support it`() {
     let path = "/sys/devices/system/cpu/online"
     #expect(throws: Errno.self) { _ = try FileMapping(path) }
     #expect(throws: Errno.self) { _ = try SharedPage(path, count: 1) }
   }
 
-  @Test func `is refused where the file is too short`() throws {
+  @Test func `mapping fails if the file is too short`() throws {
     let path = "/tmp/keelson-page-\(Machine.processID)-\(Machine.randomWord())"
     try Files.replace(path, with: "short")
     defer { #expect(throws: Never.self) { try Files.remove(path) } }

@@ -21,7 +21,7 @@ import Testing
 
   private func path(_ name: String) -> String { directory + "/" + name }
 
-  @Test func `what is written is read back, at any offset`() throws {
+  @Test func `written data can be read back at any offset`() throws {
     let file = try Files.open(path("a"), [.read, .write, .create])
     try file.write("hello world", at: 0)
     try file.write("WORLD", at: 6)
@@ -34,7 +34,7 @@ import Testing
     #expect(try Files.read(path("a")) == "hello")
   }
 
-  @Test func `a file that exists is not made exclusively`() throws {
+  @Test func `exclusive creation fails if the file exists`() throws {
     _ = try Files.open(path("a"), [.write, .create, .exclusive])
     #expect(throws: Errno.exists) {
       _ = try Files.open(self.path("a"), [.write, .create, .exclusive])
@@ -48,7 +48,7 @@ import Testing
     #expect(Errno.noSpace.description == "No space left on device")
   }
 
-  @Test func `a replaced file has the new contents and no draft beside it`() throws {
+  @Test func `a replaced file has the new contents and leaves no temporary file`() throws {
     try Files.replace(path("a"), with: "one", mode: 0o640)
     try Files.replace(path("a"), with: "two", mode: 0o640)
     #expect(try Files.read(path("a")) == "two")
@@ -56,7 +56,7 @@ import Testing
     #expect(try Files.status(path("a")).mode == 0o640)
   }
 
-  @Test func `folders are made with those above, and removed with all below`() throws {
+  @Test func `directories are created with their parents and removed recursively`() throws {
     try Files.makeDirectories(path("x/y/z") + "/")
     try Files.makeDirectories(path("x/y/z"))
     try Files.replace(path("x/y/file"), with: "1")
@@ -80,19 +80,19 @@ import Testing
     #expect(try second.tryLock())
   }
 
-  @Test func `allocated space is taken from the disk`() throws {
+  @Test func `allocating file space reserves disk blocks`() throws {
     let file = try Files.open(path("a"), [.write, .create])
     try file.allocate(from: 0, count: 1 << 20)
     #expect(try file.status().allocatedBytes >= 1 << 20)
     #expect(try Files.space(directory).availableBytes > 0)
   }
 
-  @Test func `a full device says so`() throws {
+  @Test func `a write to a full device fails with ENOSPC`() throws {
     let full = try Files.open("/dev/full", [.write])
     #expect(throws: Errno.noSpace) { try full.write("x") }
   }
 
-  @Test func `an epoll reports what is ready with the number it was given`() throws {
+  @Test func `epoll reports a ready descriptor with its registered data`() throws {
     var epoll = try Epoll()
     let pipe = try Pipe()
     try epoll.add(pipe.reader.rawValue, .readable, data: 77)

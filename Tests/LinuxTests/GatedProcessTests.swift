@@ -23,7 +23,7 @@ private final class ScratchDirectory {
     ProcessSpecification("/bin/sh", ["-c", "echo ran > '\(path)'"])
   }
 
-  @Test func `exists before it runs, and runs once it is let go`() throws {
+  @Test func `a gated process exists before it runs, and runs when the gate opens`() throws {
     let scratch = try ScratchDirectory()
     let gated = try GatedProcess(touching(scratch.path + "/file"))
     let pid = gated.pid
@@ -35,7 +35,7 @@ private final class ScratchDirectory {
     #expect(try Files.read(scratch.path + "/file").text == "ran\n")
   }
 
-  @Test func `that is not let go ends without having run`() throws {
+  @Test func `a gated process exits without running if the gate never opens`() throws {
     let scratch = try ScratchDirectory()
     var gated: GatedProcess? = try GatedProcess(touching(scratch.path + "/file"))
     let process = Process(pid: gated?.pid ?? 0)
@@ -44,7 +44,7 @@ private final class ScratchDirectory {
     #expect(!Files.exists(scratch.path + "/file"))
   }
 
-  @Test func `reports what exec says, and is reaped then`() throws {
+  @Test func `an exec error is reported and the process is reaped`() throws {
     let gated = try GatedProcess(ProcessSpecification("/no/such"))
     let pid = gated.pid
     do {
@@ -57,8 +57,8 @@ private final class ScratchDirectory {
   }
 }
 
-@Suite struct `A watch over a folder` {
-  @Test func `tells what was written, moved in and removed, by name`() throws {
+@Suite struct `A directory watch` {
+  @Test func `the watch reports written, moved-in and removed files by name`() throws {
     let scratch = try ScratchDirectory()
     let watch = try DirectoryWatch()
     let token = try watch.add(scratch.path)
@@ -74,7 +74,7 @@ private final class ScratchDirectory {
     #expect(try watch.readChanges().isEmpty)
   }
 
-  @Test func `tells when a file open for writing closes, and not when a reader does`() throws {
+  @Test func `the watch reports a close by a writer but not by a reader`() throws {
     let scratch = try ScratchDirectory()
     let path = scratch.path + "/lock"
     let writer = try Files.open(path, [.write, .create])

@@ -32,7 +32,7 @@ import Testing
     return full - freed
   }
 
-  @Test func `gives large blocks back that are freed between small ones`() async {
+  @Test func `large blocks freed between small ones are released to the kernel`() async {
     await #expect(processExitsWith: .success) {
       Machine.limitHeapRetention()
       let released = try Self.releasedKiB()
@@ -41,7 +41,7 @@ import Testing
   }
 
   /// If this fails, `limitHeapRetention` is no longer needed.
-  @Test func `keeps them where nothing bounds it`() async {
+  @Test func `by default, malloc retains large blocks freed between small ones`() async {
     await #expect(processExitsWith: .success) {
       let released = try Self.releasedKiB()
       #expect(released <= 28 << 10)

@@ -3,8 +3,8 @@ import Linux
 import Netlink
 import Testing
 
-@Suite struct `A conversation with the kernel` {
-  @Test func `a refusal has the kernel's words`() throws {
+@Suite struct `A netlink socket` {
+  @Test func `a rejected request includes the kernel's error message`() throws {
     var kernel = try NetlinkSocket(.route)
     // RTM_GETLINK with a one-byte IFLA_MTU, for which the kernel's policy requires four bytes.
     let request = NetlinkMessage(

@@ -17,13 +17,13 @@ import Testing
     return (output.text, try process.wait())
   }
 
-  @Test func `exit codes and signals are told apart`() throws {
+  @Test func `exit codes and signals are distinguished`() throws {
     #expect(try run("exit 7").exit == .exited(code: 7))
     #expect(try run("kill -9 $$").exit == .killed(.kill))
     #expect(ProcessExit.killed(.kill).shellCode == 137)
   }
 
-  @Test func `what exec says comes back from spawn`() {
+  @Test func `spawn throws the error of exec`() {
     #expect(throws: Errno.notFound) { try Process.spawn(ProcessSpecification("/no/such")) }
     #expect(throws: Errno.accessDenied) { try Process.spawn(ProcessSpecification("/etc")) }
     var specification = ProcessSpecification("/bin/true")
@@ -34,7 +34,7 @@ import Testing
     }
   }
 
-  @Test func `environment, folder and arguments arrive`() throws {
+  @Test func `the child receives its environment, working directory and arguments`() throws {
     let ran = try run("echo $A; pwd; echo \"$0|$1\"") {
       $0.environment = ["A=b c"]
       $0.directory = "/usr"
@@ -43,7 +43,7 @@ import Testing
     #expect(ran.output == "b c\n/usr\nzero|one two\n")
   }
 
-  @Test func `the child has its descriptors and no other`() throws {
+  @Test func `the child inherits only the specified descriptors`() throws {
     let extra = try Pipe()
     // ls itself opens descriptor 3, or the next one if 3 is in use.
     let plain = try run("ls /proc/self/fd")
@@ -55,7 +55,7 @@ import Testing
     #expect(try extra.reader.read(100) == "hello\n")
   }
 
-  @Test func `descriptors may cross`() throws {
+  @Test func `descriptors are mapped correctly when sources and targets overlap`() throws {
     let first = try Pipe()
     let second = try Pipe()
     // Sources and targets overlap: 3 and 4 are likely the numbers of pipes in this process too.
@@ -66,7 +66,7 @@ import Testing
     #expect(try first.reader.read(10) == "b\n")
   }
 
-  @Test func `a session or group of its own has the child's number`() throws {
+  @Test func `the ID of a new session or process group is the child's PID`() throws {
     // Fields 5 and 6 of /proc/PID/stat.
     let fields = "set -- $(cat /proc/$$/stat); echo $$ $5 $6"
     let session = try run(fields) { $0.newSession = true }.output.split(separator: " ")
@@ -77,7 +77,7 @@ import Testing
     #expect(group[2].dropLast() != group[0])
   }
 
-  @Test func `blocked and ignored signals of the parent are not the child's`() throws {
+  @Test func `the child does not inherit blocked or ignored signals`() throws {
     // If SIGPIPE were ignored, `yes | head` would keep running.
     let ran = try run("grep -E 'Sig(Blk|Ign)' /proc/self/status")
     let masks = ran.output.split(separator: "\n").map { line in
@@ -87,7 +87,7 @@ import Testing
     #expect(masks.map { $0.map { $0 & ~0x1_8000_0000 } } == [0, 0])
   }
 
-  @Test func `a process that is asked to end, ends, and is reaped once`() throws {
+  @Test func `a process exits on SIGTERM and is reaped once`() throws {
     let process = try Process.spawn(ProcessSpecification("/bin/sleep", ["100"]))
     #expect(try process.poll() == nil)
     let descriptor = try ProcessDescriptor(pid: process.pid)
@@ -98,14 +98,14 @@ import Testing
     #expect(throws: Errno.noProcess) { _ = try ProcessDescriptor(pid: process.pid) }
   }
 
-  @Test func `commands are found along the path`() {
+  @Test func `commands are looked up in the search path`() {
     #expect(Process.find("sh", path: "/nowhere:/bin") == "/bin/sh")
     #expect(Process.find("sh", path: "/nowhere") == nil)
     #expect(Process.find("/bin/sh", path: "") == "/bin/sh")
     #expect(Process.find("passwd", path: "/etc") == nil, "not executable")
   }
 
-  @Test func `a process sees itself`() throws {
+  @Test func `a process can read its own status`() throws {
     let own = try #require(try ProcessStatus.read(pid: Machine.processID))
     #expect(own.pid == Machine.processID)
     #expect(own.residentBytes > 1 << 20 && own.threadCount >= 1 && !own.isZombie)
@@ -113,7 +113,7 @@ import Testing
     #expect(try ProcessStatus.read(pid: 0x3FFF_FFFF) == nil)
   }
 
-  @Test func `a zombie is known as one`() throws {
+  @Test func `a zombie process is detected`() throws {
     let process = try Process.spawn(ProcessSpecification("/bin/true"))
     let deadline = Machine.now() + .seconds(5)
     while try ProcessStatus.read(pid: process.pid)?.isZombie == false {
@@ -122,7 +122,7 @@ import Testing
     #expect(try process.wait() == .exited(code: 0))
   }
 
-  @Test func `the machine's facts agree with its tools`() throws {
+  @Test func `machine information matches the output of system tools`() throws {
     #expect(try run("uname -n").output == Machine.hostName() + "\n")
     #expect(try run("nproc").output == "\(Machine.processorCount)\n")
     #expect(try run("getconf PAGESIZE").output == "\(Machine.pageBytes)\n")
@@ -135,9 +135,9 @@ import Testing
   }
 }
 
-@Suite struct `Texts of the proc file system` {
+@Suite struct `Parsing of proc files` {
   // The layout of proc_pid_stat(5).
-  @Test func `a command may hold spaces and parentheses`() {
+  @Test func `a command name may contain spaces and parentheses`() {
     let line =
       "42 (a) R (b) S 1 42 7 0 -1 4194560 100 0 0 0 250 50 0 0 20 0 3 0 987654 1000 25 18446744073709551615\n"
     let process = ProcessStatus.parse(line)
@@ -151,12 +151,12 @@ import Testing
   }
 
   @Test(arguments: ["", "1", "1 (x", "1 x) S", "1 (x) S 1 2", ")(", "x (y) S 1 1 1"])
-  func `what is no such line is nothing`(_ line: String) {
+  func `a malformed stat line is parsed as nil`(_ line: String) {
     #expect(ProcessStatus.parse(line) == nil)
   }
 
   // The line formats of cgroups(7) and proc_pid_mountinfo(5).
-  @Test func `cgroup v1 has a folder per controller`() {
+  @Test func `cgroup v1 has a directory for each controller`() {
     let hierarchy = CgroupHierarchy(
       mountInfo: """
         30 23 0:26 / /sys/fs/cgroup/memory rw,relatime - cgroup cgroup rw,memory
@@ -169,7 +169,7 @@ import Testing
     #expect(hierarchy.ownDirectory(controller: "pids") == nil)
   }
 
-  @Test func `cgroup v2 has one folder for all`() {
+  @Test func `cgroup v2 has one directory for all controllers`() {
     let hierarchy = CgroupHierarchy(
       mountInfo: "29 23 0:25 / /sys/fs/cgroup rw,nosuid - cgroup2 cgroup2 rw,nsdelegate\n",
       groups: "0::/system.slice/a.service\n", unifiedControllers: "cpuset cpu io memory pids\n")
@@ -179,7 +179,7 @@ import Testing
     #expect(hierarchy.ownDirectory(controller: "hugetlb") == nil)
   }
 
-  @Test func `a hybrid host has both`() {
+  @Test func `a hybrid host has both cgroup v1 and v2 mounts`() {
     let hierarchy = CgroupHierarchy(
       mountInfo: """
         30 23 0:26 / /sys/fs/cgroup/memory rw - cgroup cgroup rw,memory
@@ -190,7 +190,7 @@ import Testing
     #expect(hierarchy.ownDirectory(controller: "hugetlb") == "/sys/fs/cgroup/unified")
   }
 
-  @Test func `this host's own hierarchy exists where it says`() throws {
+  @Test func `the discovered cgroup mounts exist on this host`() throws {
     let hierarchy = try CgroupHierarchy.discover()
     for (_, directory) in hierarchy.controllerMounts { #expect(Files.exists(directory)) }
     if let unified = hierarchy.unifiedMount {

@@ -39,7 +39,7 @@ import Testing
     """
 
   /// ipvsadm also sends fields that the kernel ignores, so each row lists the required fields.
-  @Test func `commands say what ipvsadm says`() throws {
+  @Test func `commands encode the same fields as ipvsadm`() throws {
     let service = "01000054000180" + Self.keyFields
     let bare = service + "05000600000000000c00070000000000ffffffff080008000000000008000900ffffffff"
     func destination(_ methodAndWeight: String) -> String {
@@ -86,7 +86,7 @@ import Testing
     }
   }
 
-  @Test func `answers and the listing are read as ipvsadm shows them`() throws {
+  @Test func `responses and the listing are parsed to the values that ipvsadm shows`() throws {
     let draining = IPVSDestination(Self.pod, weight: 0)
     #expect(try IPVSService(message(Self.serviceResponse)) == Self.hashing)
     #expect(try IPVSDestination(message(Self.destinationResponse)) == draining)
@@ -104,7 +104,7 @@ import Testing
     #expect(try IPVSListing.destinations(in: Self.listing) == expected)
   }
 
-  @Test func `damaged answers are refused without a trap`() throws {
+  @Test func `corrupted IPVS responses are rejected without a trap`() throws {
     let readers: [(Bytes, (NetlinkMessage) throws -> Any?)] = [
       (try message(Self.familyResponse).payload, { try IPVSFamily($0) }),
       (try message(Self.serviceResponse).payload, { try IPVSService($0) }),

@@ -13,7 +13,7 @@ import Testing
     + "0800040007000000080005000af400020c0008000800020014050000080019000000000024000c00"
     + "0200000000000000000000000000000000000000000000000000000000000000"
 
-  @Test func `requests are the bytes that ip sends`() {
+  @Test func `requests are encoded to the same bytes that ip sends`() {
     var unreachable = NetworkRoute(to: IPAddress(.v4, bits: 0x0AF4_0000), prefixLength: 24)
     (unreachable.kind, unreachable.metric) = (.unreachable, 77)
     let table: [(command: String, request: NetlinkMessage, head: String, payload: String)] = [
@@ -48,7 +48,7 @@ import Testing
     }
   }
 
-  @Test func `a route, an acknowledgement and a refusal are told apart`() throws {
+  @Test func `a route, an acknowledgement and an error response are distinguished`() throws {
     let accepted = "2400000002000001b7bd2d6b764c0000000000002000000010000500b7bd2d6b00000000"
     let rejected =
       "4000000002000000b7bd2d6ba24c0000efffffff2c00000018000506b7bd2d6b00000000"
@@ -63,7 +63,7 @@ import Testing
     #expect([route.linkIndex, route.mtu] == [7, 1300])
   }
 
-  @Test func `damaged answers are refused without a trap`() throws {
+  @Test func `corrupted netlink responses are rejected without a trap`() throws {
     let intact = try #require(Hex.decode(Self.routeResponse)).array
     var random = PRNG(seed: 1)
     var errors: Set<NetlinkError> = []

@@ -4,7 +4,7 @@ import Testing
 
 /// The kernel dumps a table as the messages that would create it, so a transaction serves as a dump
 /// here. `Tests/EndToEnd/network/ruleset.py` verifies the bytes against `nft` and the kernel.
-@Suite struct `Reading nftables back` {
+@Suite struct `Parsing nftables dumps` {
   private let map = NFTSet("map", key: [.sourceAddress, .transport], value: [.destinationAddress])
   private let elements = (0..<UInt32(3)).map { IPAddress(.v4, bits: UInt128($0)) }.map {
     NFTElement(NFTTuple().appending($0).appending(.udp), NFTTuple().appending($0))
@@ -37,13 +37,13 @@ import Testing
     #expect(try NFTElement.all(in: messages[messages.count - 2]) == elements)
   }
 
-  @Test func `an element that a dump repeats is deleted once`() {
+  @Test func `an element that appears twice in a dump is deleted once`() {
     let (stale, kept, new) = (elements[0], elements[1], elements[2])
     let changes = NFTChange.diff([stale, kept, stale, kept], to: [kept, new], in: "map")
     #expect(changes == [.deleteElements([stale], from: "map"), .addElements([new], to: "map")])
   }
 
-  @Test func `damaged answers are read or refused, and never trap`() {
+  @Test func `corrupted dumps are parsed or rejected, and never trap`() {
     var random = PRNG(seed: 1)
     var rejections = 0
     let intact = dump.array

@@ -28,7 +28,7 @@ import Testing
       table, address: remoteAddress, hardwareAddress: [2, 0x6B, 0xC0, 0, 2, 3], linkIndex: 3)
   }
 
-  @Test func `requests are the bytes that ip sends`() {
+  @Test func `routing requests are encoded to the same bytes that ip sends`() {
     let table: [(command: String, request: NetlinkMessage, type: UInt16, payload: String)] = [
       (
         "link set v1 master br0", NetworkLink.join(index: 6, bridge: 2), 16,
@@ -60,7 +60,7 @@ import Testing
     }
   }
 
-  @Test func `what ip has written is read back, and no damage to it traps`() throws {
+  @Test func `messages written by ip are parsed, and corrupted messages never trap`() throws {
     try check(
       "020c0000ff6bfe020000000008000f00ff000000080001000a600000080006006b00000008000700c0000201"
         + "0800040001000000", is: Self.local, NetworkRoute.init)

@@ -5,7 +5,7 @@ import Testing
 @testable import NodeAgentCore
 
 /// A starting agent adopts the pods that are already running. It must not stop or degrade them.
-@Suite struct `What an agent finds running` {
+@Suite struct `Adoption of running pods` {
   /// Fields that version 0.1.0 ignored, including values that the current version cannot parse.
   private static let ignoredPodFields = [
     #""hostAliases":[{"ip":"10.0.0.1"}],"initContainers":[{"name":"first","command":["true"]}]"#,
@@ -51,7 +51,9 @@ import Testing
   @Test(
     arguments: ignoredPodFields.map { ($0, #""tty":true"#) }
       + ignoredContainerFields.map { (#""volumes":[{"name":"data","emptyDir":{}}]"#, $0) })
-  func `what an earlier version started goes on as it is`(spec: String, container: String) throws {
+  func `a pod started by an earlier version keeps running unchanged`(
+    spec: String, container: String
+  ) throws {
     var core = AgentCore(AgentCore.Configuration(node: "n1"))
     var effects: [AgentCore.Effect] = []
     let moment = Moment(
@@ -95,7 +97,7 @@ import Testing
 
   /// The pod needs two successful probes, ten seconds apart, to become ready.
   @Test(arguments: ["", #""startupProbe":{"exec":{"command":["x"]},"periodSeconds":100},"#])
-  func `a restart of the agent takes no readiness away`(extraFields: String) throws {
+  func `a ready pod stays ready when the agent restarts`(extraFields: String) throws {
     var harness = harness()
     let probe = #"{"exec":{"command":["x"]},"successThreshold":2,"periodSeconds":10}"#
     put(&harness, extraFields + #""readinessProbe":\#(probe)"#)
@@ -111,7 +113,7 @@ import Testing
     #expect(harness.reportCount("u1") == reports, "nothing else was told meanwhile")
   }
 
-  @Test func `a resize is followed where variables come from elsewhere, and they stay`() throws {
+  @Test func `a pod with envFrom variables is resized, and its variables are preserved`() throws {
     var harness = harness()
     harness.store.put("/registry/configmaps/default/settings", #"{"data":{"COLOUR":"blue"}}"#)
     let extraFields = #""args":["$(COLOUR)"],"envFrom":[{"configMapRef":{"name":"settings"}}]"#
@@ -135,7 +137,8 @@ import Testing
   }
 
   /// The kubelet leaves running containers alone and retries the next container.
-  @Test func `an init container goes on while the next one's Secret is away`() throws {
+  @Test func `an init container keeps running while the next container's Secret is missing`() throws
+  {
     var harness = harness()
     harness.store.put("/registry/secrets/default/db", #"{"data":{"password":"aHVudGVy"}}"#)
     let secret = #""envFrom":[{"secretRef":{"name":"db"}}]"#

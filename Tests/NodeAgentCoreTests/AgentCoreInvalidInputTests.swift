@@ -7,7 +7,7 @@ import Testing
 
 /// Input from the store, the node's own files and the runtime may be invalid. The core must handle
 /// any input and keep running.
-@Suite struct `The agent's core and nonsense` {
+@Suite struct `The agent core with invalid input` {
   private static let values: [Bytes] = [
     "", "{}", "null", "[1]", "\u{0}", #"{"metadata":{"name":"a"},"spec":{"containers":[]}}"#,
     #"{"metadata":{"name":"a"},"spec":{"containers":[{"name":"a","command":["x"]}]}}"#,
@@ -96,7 +96,7 @@ import Testing
   }
 
   @Test(arguments: 0..<100)
-  func `it goes on, whatever it is told`(seed: UInt64) {
+  func `the agent core keeps running on arbitrary input`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var core = AgentCore(AgentCore.Configuration(node: "n1"))
     var now = Instant(nanoseconds: 1)

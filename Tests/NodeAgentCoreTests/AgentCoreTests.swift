@@ -5,8 +5,8 @@ import Testing
 
 @testable import NodeAgentCore
 
-@Suite struct `The agent's core on a hollow node` {
-  @Test func `a pod is run and reported once, when it runs`() throws {
+@Suite struct `The agent core on a hollow node` {
+  @Test func `a pod is started and reported once, when it is running`() throws {
     var harness = NodeHarness()
     harness.start()
     harness.putPod("u1")
@@ -20,7 +20,7 @@ import Testing
     #expect(harness.reportCount("u1") == 1)
   }
 
-  @Test func `a pod that begins slowly is reported as pending first`() throws {
+  @Test func `a pod that starts slowly is first reported as Pending`() throws {
     var harness = NodeHarness(seed: 5) { $0.runtime.startMillisecondsMax = 600_000 }
     harness.start()
     harness.putPod("u1")
@@ -31,7 +31,7 @@ import Testing
     #expect(harness.reportCount("u1") == 2)
   }
 
-  @Test func `what the node reports of itself stands in the store`() throws {
+  @Test func `the node's status report is written to the store`() throws {
     var harness = NodeHarness()
     harness.start()
     harness.advance(.seconds(1))
@@ -43,7 +43,9 @@ import Testing
   }
 
   /// A hollow node executes nothing, so an init container would never exit on its own.
-  @Test func `init containers do their work at once, sidecars stay, and the pod runs`() throws {
+  @Test func `init containers complete immediately, sidecars keep running, and the pod runs`()
+    throws
+  {
     var harness = NodeHarness()
     harness.start()
     let value = """
@@ -60,7 +62,7 @@ import Testing
     #expect(initial?[2]?["state"]?["terminated"]?["exitCode"]?.int64 == 0)
   }
 
-  @Test func `a pod whose key goes is stopped, and its report goes`() throws {
+  @Test func `a pod whose key is deleted is stopped, and its report is deleted`() throws {
     var harness = NodeHarness()
     harness.start()
     harness.putPod("u1")
@@ -91,7 +93,7 @@ import Testing
     #expect(harness.running("u1") == 0)
   }
 
-  @Test func `a pod that is being deleted reports its end`() throws {
+  @Test func `a pod that is being deleted is reported as terminated`() throws {
     var harness = NodeHarness()
     harness.start()
     harness.putPod("u1")
@@ -109,7 +111,7 @@ import Testing
 
   /// The kubelet reports ContainerStatusUnknown with exit code 137 for a container that it never
   /// started.
-  @Test func `a pod deleted before it began reports its end`() throws {
+  @Test func `a pod deleted before it started is reported as terminated`() throws {
     var harness = NodeHarness()
     harness.start()
     harness.putPod("u1", metadata: [("deletionTimestamp", "2026-11-22T17:30:00Z")])
@@ -122,7 +124,7 @@ import Testing
     #expect(harness.node.runtime.running.isEmpty)
   }
 
-  @Test func `a pod deleted while its container is being started reports its end`() throws {
+  @Test func `a pod deleted while its container is starting is reported as terminated`() throws {
     var harness = NodeHarness(seed: 5) { $0.runtime.startMillisecondsMax = 600_000 }
     harness.start()
     harness.putPod("u1")
@@ -134,7 +136,7 @@ import Testing
     #expect(harness.running("u1") == 0)
   }
 
-  @Test func `a value that is no pod is reported, and what ran is stopped`() throws {
+  @Test func `an invalid pod value is reported, and the running containers are stopped`() throws {
     var harness = NodeHarness()
     harness.start()
     harness.putPod("u1")
@@ -158,7 +160,7 @@ import Testing
 @Suite struct `The agent's session with the store` {
   /// Found by the control plane simulation (seed 927): the key was deleted in the meantime, so
   /// comparing only that key accepted the late report, which was then never removed.
-  @Test func `a report that comes late, behind its pod's end, is refused`() throws {
+  @Test func `a delayed report that arrives after its pod was deleted is rejected`() throws {
     var harness = NodeHarness()
     harness.start()
     harness.advance(.seconds(1))
@@ -179,7 +181,7 @@ import Testing
     #expect(try harness.report("u1") == nil)
   }
 
-  @Test func `a successor takes the heartbeat up under its lease`() throws {
+  @Test func `a restarted agent resumes the heartbeat with the existing lease`() throws {
     var harness = NodeHarness()
     harness.start()
     harness.putPod("u1")
@@ -194,7 +196,8 @@ import Testing
     #expect(harness.node.hasSession)
   }
 
-  @Test func `after its lease has lapsed it takes a new heartbeat before it writes`() throws {
+  @Test func `after its lease expires, the agent acquires a new heartbeat before it writes`() throws
+  {
     var harness = NodeHarness()
     harness.start()
     harness.putPod("u1", policy: "Never")
@@ -210,7 +213,7 @@ import Testing
     #expect(harness.running("u1") == 1)
   }
 
-  @Test func `while another agent has the heartbeat nothing is read or written`() throws {
+  @Test func `the agent neither reads nor writes while another agent holds the heartbeat`() throws {
     var harness = NodeHarness()
     guard case .leaseGrant(let other) = harness.store.handle(.leaseGrant(ttlSeconds: 10)) else {
       Issue.record("no lease")
@@ -227,7 +230,7 @@ import Testing
     #expect(harness.running("u1") == 1 && harness.node.hasSession)
   }
 
-  @Test func `a heartbeat without a lease is put under ours`() {
+  @Test func `the agent attaches its lease to a heartbeat key that has none`() {
     var harness = NodeHarness()
     harness.store.put("/nodes/n1/heartbeat", "")
     harness.start()
@@ -236,7 +239,7 @@ import Testing
     #expect(harness.node.hasSession)
   }
 
-  @Test func `without the store the pods go on, also in the next life`() throws {
+  @Test func `pods keep running without the store, also after an agent restart`() throws {
     var harness = NodeHarness()
     harness.start()
     harness.putPod("u1")
@@ -260,7 +263,7 @@ import Testing
       try harness.report("u1")?["status"]?["containerStatuses"]?[0]?["restartCount"]?.int64 == 0)
   }
 
-  @Test func `a compacted watch is answered by reading all`() {
+  @Test func `the agent relists when its watch revision is compacted`() {
     var harness = NodeHarness()
     harness.start()
     harness.putPod("stays")
@@ -293,7 +296,7 @@ import Testing
     #expect(try harness.phase("done") == "Failed")
   }
 
-  @Test func `told to stop it says so and leaves the pods`() {
+  @Test func `the agent confirms a stop request and leaves the pods running`() {
     var harness = NodeHarness()
     harness.start()
     harness.putPod("u1")
@@ -306,9 +309,9 @@ import Testing
 
 /// Under any failure of the agent, its supervisors, its node or the store, the final state is
 /// correct and no container ever runs twice.
-@Suite struct `A hollow node under misfortunes` {
+@Suite struct `A hollow node with injected faults` {
   @Test(arguments: 0..<60)
-  func `it comes to what is desired`(seed: UInt64) throws {
+  func `the node converges to the desired state`(seed: UInt64) throws {
     var random = PRNG(seed: seed)
     var harness = NodeHarness(seed: seed) {
       $0.runtime.startMillisecondsMax = 300
@@ -377,7 +380,7 @@ import Testing
 
   private let port = #""ports":[{"containerPort":80,"hostPort":80}]"#
 
-  @Test func `of two pods that want one port the second has failed, for ever`() throws {
+  @Test func `the second of two pods that request the same host port fails permanently`() throws {
     var harness = NodeHarness()
     harness.start()
     put(&harness, "u1", port)
@@ -402,7 +405,9 @@ import Testing
     #expect(harness.running("u3") == 1)
   }
 
-  @Test func `a pod that asks for more than there is fails, one that was taken stays`() throws {
+  @Test func `a pod that exceeds the node's capacity fails, and an admitted pod keeps running`()
+    throws
+  {
     var harness = NodeHarness { $0.processors = 2 }
     harness.start()
     put(&harness, "u1", #""resources":{"requests":{"cpu":"2"}}"#)
@@ -419,7 +424,7 @@ import Testing
     #expect(try harness.phase("u1") == "Running")
   }
 
-  @Test func `a pod whose node has other labels fails`() throws {
+  @Test func `a pod fails if its nodeSelector does not match the node's labels`() throws {
     var harness = NodeHarness()
     harness.start()
     let value = """
@@ -433,7 +438,7 @@ import Testing
   }
 
   @Test(arguments: 0..<20)
-  func `a pod whose containers end at once is never told to be ready`(seed: UInt64) throws {
+  func `a pod whose containers exit immediately is never reported as ready`(seed: UInt64) throws {
     var harness = NodeHarness(seed: seed) {
       $0.runtime.exits = .always
       $0.runtime.failures = .always
@@ -454,7 +459,7 @@ import Testing
     #expect(try harness.report("u1") != nil)
   }
 
-  @Test func `why no supervisor works stands on the pod until one does`() {
+  @Test func `a supervisor failure stays in the pod status until a supervisor runs`() {
     var pod = AgentPod(uid: "u1")
     let value = #"{"metadata":{"name":"u1"},"spec":{"containers":[{"name":"a","command":["x"]}]}}"#
     let moment = Moment(instant: Instant(nanoseconds: 1), wall: WallTime(milliseconds: 1))
@@ -471,7 +476,7 @@ import Testing
     #expect(state() == .waiting(reason: "ContainerCreating", message: ""))
   }
 
-  @Test func `a value that cannot be run says so of its containers, too`() throws {
+  @Test func `a pod that cannot be run also reports the reason in its container statuses`() throws {
     var harness = NodeHarness { $0.agent.isHollow = false }
     harness.start()
     put(&harness, "u1", #""image":"nginx:1","tty":true"#)
@@ -484,7 +489,7 @@ import Testing
   }
 
   /// The messages for missing objects are the kubelet's (kubelet_pods.go makeEnvironmentVariables).
-  @Test func `variables come from ConfigMaps and Secrets, once these are there`() throws {
+  @Test func `variables are read from ConfigMaps and Secrets once these exist`() throws {
     var harness = NodeHarness { $0.agent.isHollow = false }
     harness.start()
     let reference = #"{"name":"db","key":"password"}"#

@@ -6,7 +6,7 @@ import Testing
 @testable import NodeAgentCore
 
 /// Cases that cannot be tested on a single host. test_confinement.py covers the others.
-@Suite struct `The plan of a bundle` {
+@Suite struct `OCI bundle planning` {
   private let host = ContainerHost(architecture: "amd64", memoryBytes: 1 << 30)
   private let passwd =
     "#ann:x:5:5\nroot:x:0:0::/root\nann:x:1000:1001::/ann\n77:x:0:0\nbig:x:4294967295:0"
@@ -42,7 +42,7 @@ import Testing
     plan.configuration(try plan.process(), root: "r", cgroup: "g")
   }
 
-  @Test func `a field that cannot be honoured is named`() {
+  @Test func `an unsupported or invalid securityContext field is reported by path`() {
     let table: [(JSONValue, JSONValue, String)] = [
       (["new": true], ["newer": 1], "spec.securityContext.newer, c.securityContext.new"),
       (["runAsUser": -1], nil, "c.securityContext.runAsUser"),
@@ -62,7 +62,7 @@ import Testing
     }
   }
 
-  @Test func `single capabilities count more than ALL`() throws {
+  @Test func `individual capabilities take precedence over ALL`() throws {
     let table: [(JSONValue, UInt64)] = [
       (["add": ["ALL"], "drop": ["CHOWN"]], 0x1ff_ffff_fffe),
       (["add": ["cap_bpf", "ALL"], "drop": ["all"]], 1 << 39),
@@ -75,7 +75,9 @@ import Testing
   }
 
   // OCI image specification, config.md, "User".
-  @Test func `an image names its user in six forms, and cannot pass root off as another`() throws {
+  @Test func `an image user may have six forms, and none of them lets root bypass runAsNonRoot`()
+    throws
+  {
     let accounts = ImageAccounts(passwd: passwd, group: group)
     let nonRoot = try security(nil, pod: ["runAsNonRoot": true])
     let table: [(String, ids: [UInt32]?, isRefused: Bool)] = [
@@ -95,7 +97,7 @@ import Testing
     #expect(root.nonRootViolation(imageUser: "1") == "container's runAsUser breaks non-root policy")
   }
 
-  @Test func `a seccomp rule counts by architecture and capabilities`() throws {
+  @Test func `a seccomp rule applies depending on the architecture and capabilities`() throws {
     let parsed = try SeccompProfile(Bytes(profile), path: "p")
     let table: [(String, Capabilities, [String])] = [
       ("amd64", .containerDefault, ["read", "other", "without"]),
@@ -109,7 +111,8 @@ import Testing
     #expect(throws: HostFailure.self) { try SeccompProfile("{}", path: "p") }
   }
 
-  @Test func `labels are enforced or refused where the host has them`() throws {
+  @Test func `security labels are enforced or rejected on a host with AppArmor or SELinux`() throws
+  {
     var hostWithModules = host
     hostWithModules.modules = SecurityModules(hasAppArmor: true, enforcesSELinux: true)
     let appArmorContext: JSONValue = [
@@ -131,7 +134,7 @@ import Testing
     #expect(throws: HostFailure.self) { try plan(context).process() }
   }
 
-  @Test func `outer mounts come first, and volumes displace the usual ones`() throws {
+  @Test func `parent mounts come first, and volumes replace the default mounts`() throws {
     var plan = try plan(
       ["readOnlyRootFilesystem": true], imageVolumes: ["/ab", "/a/x", "/", "/x/..", "/proc"])
     plan.volumes = ["/a/b/c", "/dev/shm/", "/a", "/sys"].map { BindMount(source: "v", target: $0) }
@@ -146,7 +149,9 @@ import Testing
     #expect(document["linux"]?["rootfsPropagation"] == "rslave")
   }
 
-  @Test func `nonsense never traps, and what is understood outlasts its file`() throws {
+  @Test func `corrupted input never traps, and valid settings round-trip through their file`()
+    throws
+  {
     let context = """
       {"runAsUser":1000,"runAsGroup":2147483647,"runAsNonRoot":true,"procMount":"Unmasked",
        "capabilities":{"add":["BPF"]},"allowPrivilegeEscalation":false,"readOnlyRootFilesystem":true,

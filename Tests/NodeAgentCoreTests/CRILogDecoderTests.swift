@@ -4,7 +4,7 @@ import Testing
 
 /// Checks the CRI log format (Kubernetes' container runtime interface) and the options of kubectl
 /// logs.
-@Suite struct `Lines of a container's log` {
+@Suite struct `Decoding a container log` {
   private static let file = Bytes(
     """
     2026-11-22T10:00:00.000000000Z stdout F one
@@ -31,16 +31,18 @@ import Testing
     return output.take().text
   }
 
-  @Test func `texts of both streams, parts put together`() {
+  @Test func `the output contains both streams, with partial lines joined`() {
     #expect(text() == "one\ntwo, begun\n\n four\n")
   }
 
-  @Test(arguments: 1...60) func `wherever the bytes are cut`(chunkSize: Int) {
+  @Test(arguments: 1...60) func `the output does not depend on how the input is split`(
+    chunkSize: Int
+  ) {
     #expect(text(chunkSize: chunkSize) == "one\ntwo, begun\n\n four\n")
     #expect(text({ $0.timestamps = true }, chunkSize: chunkSize) == text { $0.timestamps = true })
   }
 
-  @Test func `times stand before lines, not before parts`() {
+  @Test func `timestamps prefix full lines, not their continuation parts`() {
     #expect(
       text { $0.timestamps = true } == """
         2026-11-22T10:00:00.000000000Z one
@@ -51,12 +53,12 @@ import Testing
         """)
   }
 
-  @Test func `nothing older than asked for`() {
+  @Test func `lines older than the since option are omitted`() {
     #expect(text { $0.since = WallTime(rfc3339: "2026-11-22T10:00:02Z") } == "\n four\n")
     #expect(text { $0.since = WallTime(rfc3339: "2026-11-22T10:00:04Z") } == "")
   }
 
-  @Test func `no more bytes than asked for, times included`() {
+  @Test func `limitBytes limits the output, including timestamps`() {
     #expect(text { $0.limitBytes = 6 } == "one\ntw")
     #expect(text { $0.limitBytes = 0 } == "")
     #expect(
@@ -66,7 +68,7 @@ import Testing
       } == "2026-11-22T1")
   }
 
-  @Test func `bytes of any kind trap nothing`() {
+  @Test func `arbitrary bytes do not crash the decoder`() {
     var random = PRNG(seed: 7)
     for _ in 0..<2_000 {
       var options = ContainerLogOptions()
@@ -89,10 +91,10 @@ import Testing
   }
 }
 
-@Suite struct `Options of logs` {
+@Suite struct `Container log options` {
   private let now = WallTime(milliseconds: 1_000_000)
 
-  @Test func `are read as API servers send them`() throws {
+  @Test func `options are parsed in the format that API servers send`() throws {
     let options = try ContainerLogOptions(
       query: "follow=true&previous=0&tailLines=5&limitBytes=7&timestamps=1&sinceSeconds=60&x=y",
       now: now)
@@ -108,7 +110,7 @@ import Testing
     "tailLines=-1", "tailLines=", "limitBytes=x", "sinceTime=yesterday", "follow=maybe",
     "sinceSeconds=99999999999999999999",
   ])
-  func `nonsense is refused by name`(query: String) {
+  func `an invalid parameter is rejected by name`(query: String) {
     let name = String(query.prefix { $0 != "=" })
     do {
       let options = try ContainerLogOptions(query: query, now: now)
@@ -118,13 +120,13 @@ import Testing
     }
   }
 
-  @Test func `a span longer than time reaches back beyond everything`() throws {
+  @Test func `a huge sinceSeconds value does not overflow`() throws {
     let options = try ContainerLogOptions(query: "sinceSeconds=\(Int.max)", now: now)
     #expect(try #require(options.since) < WallTime(milliseconds: 0))
   }
 }
 
-@Suite struct `Which attempt has the log` {
+@Suite struct `Selecting the attempt for a log request` {
   private func logInfo(_ containers: [ObservedContainerState]?) -> PodLogInfo {
     PodLogInfo(
       uid: "u", containers: ["a", "b"],
@@ -144,21 +146,21 @@ import Testing
         attempt: 3, process: ProcessIdentity(pid: 1, startTicks: 1, boot: "b"),
         startedAt: WallTime(milliseconds: 0))), previous: exit(2))
 
-  @Test func `the running one, or the one before it`() throws {
+  @Test func `a running container has the logs of its current and previous attempts`() throws {
     let logInfo = logInfo([Self.running])
     #expect(try logInfo.attempt("a", previous: false, of: "p") == 3)
     #expect(try logInfo.attempt("a", previous: true, of: "p") == 2)
     #expect(logInfo.isRunning("a", attempt: 3) && !logInfo.isRunning("a", attempt: 2))
   }
 
-  @Test func `of one that has ended its own`() throws {
+  @Test func `a terminated container has the log of its last attempt`() throws {
     let logInfo = logInfo([ObservedContainerState(name: "a", state: .exited(Self.exit(1)))])
     #expect(try logInfo.attempt("a", previous: false, of: "p") == 1)
     #expect(!logInfo.isRunning("a", attempt: 1))
   }
 
   /// While a container waits to restart, that exit is its last state.
-  @Test func `the previous one of a container that restarts is its last`() throws {
+  @Test func `the previous log of a restarting container is that of its last attempt`() throws {
     let record = ObservedPodState(containers: [
       ObservedContainerState(name: "a", state: .exited(Self.exit(1)))
     ])
@@ -168,7 +170,7 @@ import Testing
   }
 
   /// The messages of the kubelet's validateContainerLogStatus.
-  @Test func `where there is none it is said in the kubelet's words`() {
+  @Test func `a missing log is reported with the kubelet's message`() {
     let logInfo = logInfo([Self.running])
     #expect(
       throws: PodLogInfo.LookupError.badRequest(

@@ -23,11 +23,13 @@ import Testing
       ("", []), ("HUP", ["logs HUP key", "web HUP map"]), ("web=1", ["web 1 map"]),
       ("web = USR1, HUP", ["logs HUP key", "web USR1 map"]), ("part=HUP", ["part HUP "]),
     ] as [(String, [String])])
-  func `go to those that are named or see configuration`(text: String, expected: [String]) {
+  func `signals are sent to containers that are named or that mount configuration`(
+    text: String, expected: [String]
+  ) {
     #expect(signals(text).map { "\($0.container) \($0.signal) \($0.volumes.joined())" } == expected)
   }
 
-  @Test func `follow no volume for a name that is no container's, whatever the text`() {
+  @Test func `a signal for an unknown container name watches no volume, for any annotation`() {
     var random = PRNG(seed: 1)
     let pieces = ["=", ",", " ", "web", "HUP", "../", "é"]
     for _ in 0..<500 {

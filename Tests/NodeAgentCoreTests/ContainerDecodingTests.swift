@@ -7,7 +7,7 @@ import Testing
 @testable import NodeAgentCore
 
 /// The expectations follow the kubelet and containerd.
-@Suite struct `A container as people write it` {
+@Suite struct `Decoding of container specs` {
   private var reading = PodDecodingContext()
 
   init() {
@@ -29,7 +29,7 @@ import Testing
     return try ContainerTraits(PodReader(value, path: "container"), for: reading)
   }
 
-  @Test func `a probe's command names its variables, and a hook's does not`() throws {
+  @Test func `variables are expanded in a probe's command, but not in a hook's command`() throws {
     let exec = #"{"exec":{"command":["test","$(A)","$$(A)","$(B)"]}}"#
     let traits = try traits(
       #""env":[{"name":"A","value":"x"}],"livenessProbe":\#(exec),"lifecycle":{"preStop":\#(exec)}"#
@@ -38,14 +38,14 @@ import Testing
     #expect(traits.preStop == .exec(["test", "$(A)", "$$(A)", "$(B)"]))
   }
 
-  @Test func `a probe's path may hold spaces and any letters`() throws {
+  @Test func `a probe's path may contain spaces and non-ASCII characters`() throws {
     let traits = try traits(#""readinessProbe":{"httpGet":{"port":80,"path":"/a b%2F?q=é"}}"#)
     var get = ContainerAction.HTTPGet(port: 80)
     get.path = "/a%20b%2F?q=%C3%A9"
     #expect(traits.readiness?.action == .httpGet(get))
   }
 
-  @Test func `an image may choose its HOSTNAME`() throws {
+  @Test func `an image may set its own HOSTNAME`() throws {
     let setup = try setup(#""env":[]"#)
     var image = LocalImage(id: "sha256:1")
     image.environment = ["HOSTNAME=0.0.0.0"]
@@ -54,7 +54,9 @@ import Testing
   }
 
   @Test(arguments: ["zero", "binary"])
-  func `a value that no variable can hold is named, and not changed`(key: String) throws {
+  func `a value that is invalid for an environment variable is reported, not altered`(key: String)
+    throws
+  {
     let setup = try setup(
       #""env":[{"name":"A","valueFrom":{"secretKeyRef":{"name":"s","key":"\#(key)"}}}]"#)
     let error = #expect(throws: PodError.self) {

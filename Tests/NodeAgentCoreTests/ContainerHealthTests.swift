@@ -35,7 +35,7 @@ import Testing
   /// `false` runs for a few milliseconds once it is scheduled, which on a busy host can be long
   /// after it is recorded.
   @Test(arguments: [1, 30, 400])
-  func `a program that ends at once is never ready`(startDelay: Int64) {
+  func `a program that exits immediately is never ready`(startDelay: Int64) {
     var health = health()
     var wasReady = false
     for end in stride(from: Int64(0), through: 3000, by: 10) {
@@ -48,7 +48,7 @@ import Testing
   }
 
   /// The program may be about to exit, but gets too little CPU time to do so.
-  @Test func `a program that only computes is not ready within a second`() {
+  @Test func `a program that never sleeps is not ready within the first second`() {
     var health = health()
     inspect(&health, until: 900) { _ in .busy }
     #expect(!health.isReady)
@@ -56,13 +56,13 @@ import Testing
     #expect(health.isReady)
   }
 
-  @Test func `a program that waits for something is ready well under a second`() {
+  @Test func `a sleeping program is ready in well under a second`() {
     var health = health()
     inspect(&health, until: 200) { $0 < 10 ? .paused : $0 < 40 ? .busy : .waiting }
     #expect(health.isReady && health.isStarted && !health.isSettling)
   }
 
-  @Test func `after a short run the next one must outlast it`() {
+  @Test func `after an early exit, the next attempt is ready only once it has run longer`() {
     let exit = ContainerExit(
       attempt: 1, code: 1, reason: .error, startedAt: WallTime(milliseconds: 0),
       finishedAt: WallTime(milliseconds: 1200), ranMilliseconds: 1200)
@@ -74,7 +74,7 @@ import Testing
   }
 
   /// An agent restart must not make its pods unready.
-  @Test func `what ran before the agent came is ready at the first look`() {
+  @Test func `a container that predates the agent is ready at the first inspection`() {
     var health = health(ran: .seconds(600))
     inspect(&health, until: 0) { _ in .waiting }
     #expect(health.isReady)
@@ -112,7 +112,7 @@ import Testing
   }
 
   /// core/v1 Probe: `successThreshold` and `failureThreshold` count consecutive results.
-  @Test func `readiness goes after three failures and comes back after two successes`() {
+  @Test func `readiness is lost after three failures and restored after two successes`() {
     var traits = ContainerTraits()
     traits.readiness = probe(5, success: 2)
     var health = health(traits)
@@ -135,7 +135,7 @@ import Testing
   }
 
   /// The previous agent's success count is lost.
-  @Test func `one success is enough for what ran before the agent came`() {
+  @Test func `one successful probe makes an adopted container ready`() {
     var traits = ContainerTraits()
     traits.readiness = probe(10, success: 2)
     traits.postStart = .exec(["true"])
@@ -148,7 +148,7 @@ import Testing
     #expect(health.isReady && !health.isFailing)
   }
 
-  @Test func `what was ready before stays so until the probe has failed as often as it must`() {
+  @Test func `an adopted container stays ready until its probe reaches the failure threshold`() {
     var traits = ContainerTraits()
     traits.readiness = probe(5)
     traits.startup = probe(10, failure: 1, delay: 700)
@@ -165,7 +165,7 @@ import Testing
   }
 
   /// A container that has just started counts as new, so an earlier status does not apply to it.
-  @Test func `what has just begun takes nothing over`() {
+  @Test func `a container that has just started does not restore earlier probe results`() {
     var traits = ContainerTraits()
     traits.readiness = probe(5)
     var health = health(traits, ran: .milliseconds(500))
@@ -175,7 +175,7 @@ import Testing
     #expect(!health.isReady)
   }
 
-  @Test func `before it is ready for the first time it is asked each second`() {
+  @Test func `the readiness probe runs every second until its first success`() {
     var traits = ContainerTraits()
     traits.readiness = probe(10, delay: 2)
     var health = health(traits)
@@ -183,7 +183,7 @@ import Testing
     #expect(health.isReady)
   }
 
-  @Test func `liveness asks after a period and fails after so many in a row`() {
+  @Test func `the liveness probe starts after one period and fails at its failure threshold`() {
     var traits = ContainerTraits()
     traits.liveness = probe(10)
     var health = health(traits)
@@ -193,7 +193,7 @@ import Testing
     #expect(health.isFailing)
   }
 
-  @Test func `no other probe is asked until the startup probe has succeeded`() {
+  @Test func `no other probe runs until the startup probe has succeeded`() {
     var traits = ContainerTraits()
     traits.startup = probe(2, failure: 30)
     traits.liveness = probe(1, failure: 1)
@@ -206,7 +206,7 @@ import Testing
     #expect(health.isFailing)
   }
 
-  @Test func `a startup probe gives a container its period as often as it may fail`() {
+  @Test func `a startup probe allows failureThreshold full periods for the start`() {
     var traits = ContainerTraits()
     traits.startup = probe(5, failure: 2)
     var health = health(traits)
@@ -216,7 +216,7 @@ import Testing
     #expect(health.isFailing)
   }
 
-  @Test func `a postStart that fails ends the container, and one under way holds it back`() {
+  @Test func `a failed postStart hook stops the container, and a running one delays readiness`() {
     var traits = ContainerTraits()
     traits.postStart = .exec(["true"])
     var health = health(traits)

@@ -6,7 +6,7 @@ import Testing
 @testable import NodeAgentCore
 
 /// Container pods on a hollow host. The messages are the kubelet's.
-@Suite struct `A pod of containers` {
+@Suite struct `A container pod` {
   private func harness() -> NodeHarness {
     var harness = NodeHarness {
       $0.agent.isHollow = false
@@ -48,7 +48,7 @@ import Testing
   private static let mounting = #""image":"web:1","volumeMounts":[{"name":"v","mountPath":"/v"}]"#
   private static let settings = #""volumes":[{"name":"v","configMap":{"name":"settings"}}],"#
 
-  @Test func `it is reported once, with the address that the network gave`() throws {
+  @Test func `the pod is reported once, with the address that the network assigned`() throws {
     var harness = harness()
     let variable = #"{"name":"IP","valueFrom":{"fieldRef":{"fieldPath":"status.podIP"}}}"#
     put(&harness, #""image":"web:1","env":[\#(variable)]"#)
@@ -64,7 +64,9 @@ import Testing
   }
 
   @Test(arguments: [("none", ""), ("web:1", #""runtimeClassName":"process","#)])
-  func `the image none and the class process choose the host`(image: String, spec: String) throws {
+  func `the image none and the runtime class process select host processes`(
+    image: String, spec: String
+  ) throws {
     var harness = harness()
     put(&harness, #""image":"\#(image)","command":["x"]"#, spec: spec)
     #expect(harness.running("u1") == 1 && harness.node.host.podResources.isEmpty)
@@ -75,23 +77,25 @@ import Testing
     (#""schedulingGroup":{"podGroupName":"a"},"#, "", "spec.schedulingGroup"),
     ("", #","ofLaterVersions":1"#, "spec.containers[0].ofLaterVersions"),
   ])
-  func `a field that is not honoured is named`(spec: String, extraFields: String, field: String)
-    throws
-  {
+  func `an unsupported field is named in the waiting message`(
+    spec: String, extraFields: String, field: String
+  ) throws {
     var harness = harness()
     put(&harness, #""image":"web:1""# + extraFields, spec: spec)
     #expect(try waiting(harness, "message") == "this node does not support " + field)
     #expect(harness.running("u1") == 0)
   }
 
-  @Test func `an unknown runtime handler is refused before any start`() throws {
+  @Test func `an unknown runtime handler is rejected before any container starts`() throws {
     var harness = harness()
     put(&harness, spec: #""runtimeClassName":"gvisor","#)
     #expect(try waiting(harness, "message")?.hasPrefix(#"no runtime for "gvisor""#) == true)
     #expect(harness.node.desiredState("u1")?["main"] == nil)
   }
 
-  @Test func `a profile that the host cannot enforce is refused before any start`() throws {
+  @Test func `a profile that the host cannot enforce is rejected before any container starts`()
+    throws
+  {
     var harness = harness()
     put(&harness, spec: #""securityContext":{"appArmorProfile":{"type":"RuntimeDefault"}},"#)
     #expect(try waiting(harness, "reason") == "CreateContainerConfigError")
@@ -105,7 +109,9 @@ import Testing
     (#","args":["$(A)"]"#, ["entry", "pod"]),
     (#","command":["c"],"args":["$(B)"]"#, ["c", "$(B)"]),
   ])
-  func `the pod overrides its image`(extraFields: String, arguments: [String]) throws {
+  func `the pod's command and args override those of the image`(
+    extraFields: String, arguments: [String]
+  ) throws {
     var decodingContext = PodDecodingContext()
     decodingContext.runtime = .containers
     let text = """
@@ -124,7 +130,7 @@ import Testing
         == ["PATH=/bin", "HOSTNAME=web", "A=pod", "B=a=b"])
   }
 
-  @Test func `a pull that fails says why, backs off and is tried again`() throws {
+  @Test func `a failed image pull is reported and retried with backoff`() throws {
     var harness = harness()
     harness.node.host.settings.failures = .always
     put(&harness)
@@ -139,7 +145,7 @@ import Testing
     #expect(try harness.phase("u1") == "Running")
   }
 
-  @Test func `its deadline counts while it waits for its image`() throws {
+  @Test func `the active deadline runs while the pod waits for its image`() throws {
     var harness = harness()
     harness.node.host.settings.failures = .always
     put(&harness, spec: #""activeDeadlineSeconds":5,"#)
@@ -147,7 +153,7 @@ import Testing
     #expect(try status(harness)["reason"] == "DeadlineExceeded")
   }
 
-  @Test func `its deadline does not begin anew with its container or its agent`() throws {
+  @Test func `the active deadline is not reset when the container or the agent restarts`() throws {
     var harness = harness()
     put(&harness, Self.mounting, spec: Self.settings + #""activeDeadlineSeconds":20,"#)
     harness.advance(.seconds(10))
@@ -160,7 +166,7 @@ import Testing
     #expect(try status(harness)["reason"] == "DeadlineExceeded")
   }
 
-  @Test func `a volume follows its ConfigMap by a watch that ends with the pod`() throws {
+  @Test func `a volume tracks its ConfigMap with a watch that is canceled with the pod`() throws {
     var harness = harness()
     put(&harness, Self.mounting, spec: Self.settings)
     #expect(try waiting(harness, "message")?.hasSuffix(#"configmap "settings" not found"#) == true)
@@ -177,7 +183,7 @@ import Testing
     #expect(harness.store.watchCount == 1)
   }
 
-  @Test func `a new pod never gets older variables than it was made for`() {
+  @Test func `a new pod never gets ConfigMap values that are older than the pod`() {
     var harness = harness()
     let container = #""image":"web:1","envFrom":[{"configMapRef":{"name":"settings"}}]"#
     for (uid, colour) in [("u1", "blue"), ("u2", "red")] {
@@ -189,7 +195,7 @@ import Testing
     #expect(harness.node.desiredState("u1")?["main"]?.attempt == 1)
   }
 
-  @Test func `a token is renewed after four fifths of its life`() throws {
+  @Test func `a token is renewed after 80 percent of its lifetime`() throws {
     var harness = harness()
     let source = #"{"serviceAccountToken":{"path":"token","expirationSeconds":600}}"#
     put(
@@ -202,7 +208,7 @@ import Testing
     #expect(try #require(file(harness, "token")) != first)
   }
 
-  @Test func `a container is started again while the store is away`() {
+  @Test func `a container is restarted while the store is unavailable`() {
     var harness = NodeHarness {
       $0.agent.isHollow = false
       $0.agent.runtime = .containers
@@ -219,7 +225,9 @@ import Testing
     #expect(harness.node.desiredState("u1")?["main"]?.attempt ?? 0 > attempt)
   }
 
-  @Test func `a resize happens in place, waits for room, or restarts as its policy says`() throws {
+  @Test func `a resize is applied in place, deferred, or by a restart, depending on its policy`()
+    throws
+  {
     var harness = harness()
     func resize(cpu: Int, memory: String = "64Mi") throws -> String {
       put(
@@ -246,7 +254,7 @@ import Testing
     #expect(try resize(cpu: 4, memory: "96Mi") == "4 cores, 1 restarts ")
   }
 
-  @Test func `an ephemeral container that cannot run leaves the others alone`() throws {
+  @Test func `an invalid ephemeral container does not affect the other containers`() throws {
     var harness = harness()
     put(&harness)
     let debuggers = #"{"name":"bad","image":"sh","ofLaterVersions":1},{"name":"good","image":"sh"}"#
@@ -257,7 +265,7 @@ import Testing
   }
 
   @Test(arguments: [("kube-root-ca.crt", 1), ("settings", 0)])
-  func `after a reboot it does without the store, unless it has files of its own there`(
+  func `after a reboot the pod starts without the store, unless it needs its own ConfigMap`(
     configMap: String, running: Int
   ) {
     var harness = harness()
@@ -281,7 +289,7 @@ import Testing
   }
 
   /// Kubernetes' "Init Containers": if the pod restarts, all of them must execute again.
-  @Test func `init containers run again after a reboot, not after the agent's death`() {
+  @Test func `init containers run again after a reboot, but not after an agent crash`() {
     var harness = harness()
     put(&harness, spec: #""initContainers":[{"name":"first","image":"sh"}],"#)
     for (isRebooted, attempt) in [(false, 1), (true, 2)] {

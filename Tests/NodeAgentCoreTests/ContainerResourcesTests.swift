@@ -18,7 +18,7 @@ import Testing
   }
 
   // Kubernetes: "Pod Quality of Service Classes", "Sidecar Containers", "Pod Overhead".
-  @Test func `a pod has the quality and the peak of its containers`() throws {
+  @Test func `a pod's QoS class and peak resources are derived from its containers`() throws {
     let amounts: JSONValue = ["cpu": "100m", "memory": "1k"]
     let (fixed, huge) = (container(nil, amounts), container(["memory": "7Ei"]))
     let sidecar: JSONValue = ["restartPolicy": "Always", "resources": ["limits": amounts]]
@@ -56,7 +56,7 @@ import Testing
     }
   }
 
-  @Test func `an unknown field is refused by name`() {
+  @Test func `an unknown resources field is rejected by name`() {
     let requested: JSONValue = ["resources": ["claims": [["name": "a"]], "later": 1]]
     #expect(throws: PodError.unsupported(fields: ["c.resources.later"])) {
       try ContainerResources(PodReader(requested, path: "c"))
@@ -64,7 +64,7 @@ import Testing
   }
 
   // KEP-2254 has the conversions: one core is 1024 shares, and a weight of 39.
-  @Test func `amounts become values that the kernel takes`() throws {
+  @Test func `requests and limits are converted to cgroup values that the kernel accepts`() throws {
     let table: [(CgroupValues, v1: [String], v2: [String])] = [
       (try values(nil, nil), ["-1", "2", "-1"], ["max", "1", "max"]),
       (try values(nil, ["cpu": "1m"]), ["-1", "2", "1000"], ["max", "1", "1000"]),
@@ -86,7 +86,7 @@ import Testing
     #expect(text(table[1].0.limitSettings(.v1)) == "cpu.cfs_quota_us=1000")
   }
 
-  @Test func `a resize never puts an outer limit below an inner one`() throws {
+  @Test func `a resize never sets the memory-plus-swap limit below the memory limit`() throws {
     let desired = try values(nil, ["cpu": "1", "memory": "8192"])
     let firsts = [4096, 16384, nil].map {
       desired.settings(.v1, hasSwapAccounting: true, oldMemoryBytes: $0)[0].file
@@ -102,7 +102,7 @@ import Testing
     }
   }
 
-  @Test func `the score for the OOM killer follows the quality, as far as the host allows`() {
+  @Test func `the OOM score follows the QoS class, within the host's limits`() {
     var host = ContainerHost(architecture: "amd64", memoryBytes: 8000)
     #expect(
       [0, 2000, .max].map { host.oomScore(.burstable, requestedBytes: $0) } == [999, 750, 3])

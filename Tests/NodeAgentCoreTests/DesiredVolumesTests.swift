@@ -4,10 +4,10 @@ import Testing
 
 @testable import NodeAgentCore
 
-@Suite struct `Orders for volumes` {
+@Suite struct `Desired volume operations` {
   private let now = Instant(nanoseconds: 1000)
 
-  @Test func `a new order waits for the one under way, whose answer is dropped`() {
+  @Test func `a new operation waits for the one in progress, whose result is dropped`() {
     var volumes = DesiredVolumes()
     volumes.set(.create(bytes: 1), for: "v", revision: 1, now: now)
     #expect(volumes.startDue(now: now).map(\.order) == [.create(bytes: 1)])
@@ -20,7 +20,7 @@ import Testing
     #expect(volumes.nextDue == nil)
   }
 
-  @Test func `a staged volume without an order is released, and nothing is reported`() {
+  @Test func `a staged volume that is no longer desired is released without a report`() {
     var volumes = DesiredVolumes()
     volumes.staged = ["left"]
     volumes.set(
@@ -51,7 +51,7 @@ import Testing
     #expect(delays[10] < .seconds(1))
   }
 
-  @Test func `a failure is tried again later, growth when pods change, nothing withdrawn`() {
+  @Test func `a failure is retried later, an expansion when pods change, a removed volume never`() {
     for (outcome, isImmediate) in [(VolumeOutcome.failed("no"), false), (.awaitsRestart, true)] {
       var volumes = DesiredVolumes()
       volumes.set(.retain(bytes: 1), for: "v", revision: 1, now: now)

@@ -20,7 +20,7 @@ import Testing
       boot: "")
   }
 
-  @Test func `a plugin cannot choose a device that is taken, unhealthy or unknown`() throws {
+  @Test func `a plugin cannot choose a device that is allocated, unhealthy or unknown`() throws {
     let devices = ["a": true, "b": true, "c": true, "d": true, "sick": false]
     let other = try allocate(1, for: "c", among: devices)
     let own = try allocate(
@@ -31,7 +31,9 @@ import Testing
     }
   }
 
-  @Test func `containers that run together share none of an init container's devices`() throws {
+  @Test func `concurrent containers that reuse an init container's devices do not share them`()
+    throws
+  {
     let devices = ["a": true, "b": true, "c": true]
     var own = [try allocate(2, for: "init", among: devices)]
     for name in ["x", "y", "z"] {
@@ -79,7 +81,7 @@ import Testing
     }
   }
 
-  @Test func `random bytes from a plugin are read or rejected`() {
+  @Test func `random bytes from a plugin are decoded or rejected without a crash`() {
     var (random, accepted) = (PRNG(seed: 1), 0)
     for _ in 0..<5000 {
       let pieces: [UInt8] = [0, 1, 2, 4, 8, 10, 18, 26, 34, 42, 0x80, 0xFF]

@@ -44,7 +44,7 @@ extension APICall {
 }
 
 @Suite struct `A node's calls to API servers` {
-  @Test func `write notices later and in order, and count repeated ones`() throws {
+  @Test func `events are written in order after a delay, and repeated ones are counted`() throws {
     var fixture = RecorderFixture()
     for reason in ["Pulled", "Unhealthy", "Unhealthy"] { fixture.record(reason) }
     let calls = fixture.calls()
@@ -60,7 +60,7 @@ extension APICall {
     #expect(patch.body == #"{"count":3,"lastTimestamp":"1970-01-01T00:00:07Z"}"#)
   }
 
-  @Test func `let starts go first, but for no more than three seconds`() {
+  @Test func `container starts postpone event writes by at most three seconds`() {
     for (starts, firstWrite) in [(2, 900), (8, 3000)] {
       var fixture = RecorderFixture()
       for number in 0..<starts {
@@ -71,7 +71,7 @@ extension APICall {
     }
   }
 
-  @Test func `repeat what may yet succeed, and nothing else`() {
+  @Test func `only retriable failures of event writes are retried`() {
     var fixture = RecorderFixture()
     let rounds: [(answers: [Int?], methods: [Bytes])] = [
       ([403], ["POST"]), ([404], ["POST"]),
@@ -85,7 +85,7 @@ extension APICall {
     }
   }
 
-  @Test func `hold a noisy reason back without losing its count or other reasons`() {
+  @Test func `a noisy reason is rate-limited without losing its count or other reasons`() {
     var fixture = RecorderFixture()
     var writes = 0
     for _ in 0..<100 {
@@ -100,7 +100,7 @@ extension APICall {
     #expect(fixture.calls().map { $0["count"]?.int64 } == [101])
   }
 
-  @Test func `bound the queue, the rate, names and messages`() throws {
+  @Test func `the event queue, write rate, name length and message length are limited`() throws {
     var fixture = RecorderFixture()
     let long = String(repeating: "a-", count: 126) + "a"
     fixture.record("Unhealthy", String(repeating: "é", count: 5000), pod: long)
@@ -112,7 +112,7 @@ extension APICall {
     #expect(calls[0]["metadata"]?["name"]?.string == long.prefix(235) + ".0000000000000001")
   }
 
-  @Test func `keep an account's name one segment, and say why there is no token`() {
+  @Test func `a token request escapes the account name and reports why it failed`() {
     let request = PodTokenRequest(
       pod: PodName(namespace: "shop", name: "web", uid: "u"), account: "a/b c", audience: "",
       expirationSeconds: 600)

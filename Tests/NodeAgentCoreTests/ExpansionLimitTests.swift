@@ -39,7 +39,7 @@ import Testing
     }
   }
 
-  @Test func `fails the container and names the field that is too large`() throws {
+  @Test func `an oversized expansion fails the container and names the field`() throws {
     let tenfold = list(10) {
       #"{"name":"A\#($0)","value":"\#(String(repeating: $0 == 0 ? "x" : "$(A\($0 - 1))", count: 10))"}"#
     }
@@ -66,13 +66,13 @@ import Testing
 
   /// execve(2): MAX_ARG_STRLEN is 131,072 bytes, including the terminating zero.
   @Test(arguments: [(131_069, true), (131_070, false)])
-  func `accepts the longest variable that Linux does`(count: Int, isAccepted: Bool) throws {
+  func `the longest variable that Linux allows is accepted`(count: Int, isAccepted: Bool) throws {
     let message = try failure(
       #""env":[{"name":"A","value":"\#(String(repeating: "x", count: count))"}]"#)
     #expect(message.isEmpty == isAccepted)
   }
 
-  @Test func `is limited for the pod as a whole`() throws {
+  @Test func `the total expansion size of a pod is limited`() throws {
     #expect(try failure(Self.variable, others: 100) == "")
     #expect(try failure(Self.variable, others: 200).hasPrefix("spec.containers[0].env[0]"))
     #expect(throws: PodError.self) { try failure(Self.variable, others: 5000) }

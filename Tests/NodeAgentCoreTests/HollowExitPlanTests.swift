@@ -11,7 +11,7 @@ import Testing
     [("annotations", ["keelson.dev/hollow-run-time": time, "keelson.dev/hollow-exit-code": code])]
   }
 
-  @Test func `ends as its pod's annotations say`() throws {
+  @Test func `a hollow container exits as specified by its pod's annotations`() throws {
     let rows: [(time: JSONValue, code: JSONValue, exit: Int64?)] = [
       ("2s", "0", 0), ("2000ms", "42", 42), ("2s", "256", 0), ("soon", "1", nil), ("-1s", "1", nil),
       ("2562047h", "1", nil),
@@ -28,7 +28,7 @@ import Testing
     }
   }
 
-  @Test func `follows a change of them while it runs`() throws {
+  @Test func `a running hollow container follows changes to its pod's annotations`() throws {
     var harness = NodeHarness()
     harness.start()
     for (time, phase) in [("3s", "Running"), ("1h", "Running"), ("3s", "Succeeded")] {

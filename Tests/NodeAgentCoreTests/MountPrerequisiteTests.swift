@@ -5,7 +5,7 @@ import Testing
 @testable import NodeAgentCore
 
 @Suite struct `A volume that is not attached` {
-  @Test func `is reported every minute, with the name of its driver`() throws {
+  @Test func `an unattached volume is reported every minute, with the name of its driver`() throws {
     let spec: JSONValue = ["csi": ["driver": "disks.example", "volumeHandle": "h"]]
     let request = try MountRequest(
       PodReader(spec, path: "spec"), volume: "v", persistent: "pv", of: ["spec": [:]],

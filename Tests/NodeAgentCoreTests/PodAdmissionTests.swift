@@ -5,7 +5,7 @@ import Testing
 
 @testable import NodeAgentCore
 
-@Suite struct `Pods that a node refuses` {
+@Suite struct `Pod admission` {
   private func requirements(_ spec: String) throws -> PodRequirements {
     PodRequirements(.init(value: try JSONValue(parsing: Bytes(spec))))
   }
@@ -42,7 +42,9 @@ import Testing
       "Predicate NodeAffinity failed: node(s) didn't match Pod's node affinity/selector"
     ),
   ])
-  func `for want of room, ports or labels`(spec: String, reason: String, message: String) throws {
+  func `a pod is rejected for insufficient resources, port conflicts or node labels`(
+    spec: String, reason: String, message: String
+  ) throws {
     let admission = try admission([
       Self.requesting("cpu", "1500m"), #"{"containers":[{"name":"a","ports":[{"hostPort":80}]}]}"#,
     ])
@@ -50,7 +52,7 @@ import Testing
     #expect(failure == PodFailure(reason: reason, message: message))
   }
 
-  @Test func `for being one too many`() throws {
+  @Test func `a pod is rejected if the node has reached its pod limit`() throws {
     let failure = try admission(["{}", "{}", "{}"]).failure(of: .none, nodeLabels: nil)
     #expect(failure?.reason == "OutOfpods")
     #expect(
@@ -60,7 +62,7 @@ import Testing
   }
 
   /// The node does not check labels that it does not know or resources that it does not report.
-  @Test func `not for what nobody told the node`() throws {
+  @Test func `a pod is not rejected for resources or labels that the node does not know`() throws {
     let admission = try admission()
     #expect(
       admission.failure(

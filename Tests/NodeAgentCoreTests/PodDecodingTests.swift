@@ -4,7 +4,7 @@ import Testing
 
 @testable import NodeAgentCore
 
-@Suite struct `Reading a desired pod` {
+@Suite struct `Decoding a desired pod` {
   /// A Pod as `kubectl get -o json` shows it, shortened.
   private let object = """
     {"apiVersion":"v1","kind":"Pod","metadata":{"name":"web","namespace":"shop","uid":"u1",
@@ -33,7 +33,9 @@ import Testing
     #expect(pod.traits["a"]?.preStop == .sleep(seconds: 2_147_483_647))
   }
 
-  @Test func `a hollow node takes a command from the image, values from elsewhere`() throws {
+  @Test func `a hollow node accepts a container without a command and with valueFrom variables`()
+    throws
+  {
     let text = """
       {"metadata":{"name":"a"},"spec":{"containers":[{"name":"web","image":"nginx",
        "env":[{"name":"IP","valueFrom":{"fieldRef":{"fieldPath":"status.podIP"}}}]}]}}
@@ -45,7 +47,7 @@ import Testing
     #expect(throws: PodError.self) { try Pod(decoding: Bytes(text), uid: "u1") }
   }
 
-  @Test func `all that the runtime understands`() throws {
+  @Test func `all fields that the runtime supports are decoded`() throws {
     let main = ContainerSpec(
       name: "main", arguments: ["sh", "-c", "echo hello you $(NOBODY)"],
       environment: [
@@ -61,7 +63,7 @@ import Testing
     #expect(try decode(object) == pod)
   }
 
-  @Test func `a pod that is being deleted has its own grace`() throws {
+  @Test func `a pod that is being deleted uses its deletion grace period`() throws {
     let deleted = """
       {"metadata":{"name":"web","uid":"u1","deletionTimestamp":"2026-11-22T17:30:00Z",
       "deletionGracePeriodSeconds":2},"spec":{"containers":[{"name":"a","command":["true"]}]}}
@@ -100,11 +102,11 @@ import Testing
       #"{"spec":{"containers":[{"name":"a","command":["x"]}]}}"#, .missing(field: "metadata.name")
     ),
   ])
-  func `what is wrong, and where`(text: String, error: PodError) {
+  func `a decoding error names the problem and the field`(text: String, error: PodError) {
     #expect(throws: error) { try decode(text) }
   }
 
-  @Test func `no text is no JSON`() {
+  @Test func `malformed JSON is rejected`() {
     #expect {
       try decode("{")
     } throws: { error in
@@ -114,7 +116,7 @@ import Testing
   }
 
   /// A desired pod comes from the store, and no content may crash the agent.
-  @Test func `mutated pods are read or refused`() {
+  @Test func `randomly mutated pods are decoded or rejected without a crash`() {
     var random = PRNG(seed: 7)
     let bytes = Array(object.utf8)
     var accepted = 0
@@ -140,13 +142,13 @@ import Testing
     ("0b1c-4", true), ("a.b_C", true), ("", false), (".", false), ("..", false), ("a/b", false),
     (".hidden", false), ("ä", false),
   ])
-  func `which uids may name a folder`(text: String, isValid: Bool) {
+  func `only UIDs that are safe as directory names are valid`(text: String, isValid: Bool) {
     #expect(Pod.isValidUID(text) == isValid)
   }
 }
 
 /// Later versions must be able to read these file formats.
-@Suite struct `A pod's files` {
+@Suite struct `A pod's state files` {
   private let desiredState = DesiredPodState(
     generation: 4,
     containers: [
@@ -197,7 +199,7 @@ import Testing
 
     """
 
-  @Test func `are written and read as they always were`() throws {
+  @Test func `the state file formats are unchanged`() throws {
     #expect(desiredState.encoded.text == desiredStateText)
     #expect(try DesiredPodState(decoding: Bytes(desiredStateText)) == desiredState)
     #expect(observedState.encoded.text == observedStateText)
@@ -207,13 +209,13 @@ import Testing
     #expect(try StoredPodSpec(decoding: Bytes(specText)) == desired)
   }
 
-  @Test func `of another format are refused by name`() {
+  @Test func `a file of another format is rejected with the expected format's name`() {
     #expect(throws: PodFileError.otherFormat(expected: "keelson.pod-orders/1")) {
       try DesiredPodState(decoding: Bytes(observedStateText))
     }
   }
 
-  @Test func `that are damaged are refused`() {
+  @Test func `corrupt state files are rejected`() {
     var random = PRNG(seed: 3)
     var rejected = 0
     for text in [desiredStateText, observedStateText, specText] {
@@ -232,7 +234,7 @@ import Testing
   }
 
   /// Counters must leave room to be incremented.
-  @Test func `numbers out of all bounds are refused`() throws {
+  @Test func `out-of-range numbers are rejected`() throws {
     let extreme = DesiredPodState(
       generation: .max,
       containers: [

@@ -5,7 +5,7 @@ import Testing
 @testable import NodeAgentCore
 
 /// The node's part of connection draining: it waits for the requested time, by its own clock.
-@Suite struct `A deleted pod that proxies may still reach` {
+@Suite struct `Draining a deleted pod` {
   private let deleted: [(String, JSONValue)] = [("deletionTimestamp", "2026-01-01T00:00:00Z")]
 
   private func draining(grace: Int64 = 30) -> NodeHarness {
@@ -18,7 +18,7 @@ import Testing
   }
 
   @Test(arguments: [(30, 5), (1, 1)])
-  func `keeps its whole grace period after a bounded wait`(grace: Int64, wait: Int64) {
+  func `the pod keeps its full grace period after a bounded drain`(grace: Int64, wait: Int64) {
     var harness = draining(grace: grace)
     harness.advance(.milliseconds(wait * 1000 - 10))
     // Another write of the same pod must not restart the drain.
@@ -29,7 +29,7 @@ import Testing
     #expect(harness.stopGraceMilliseconds("u1") == grace * 1000)
   }
 
-  @Test func `stops at once when it is released or deleted by force`() {
+  @Test func `the pod stops immediately when its drain is ended or it is force-deleted`() {
     var (released, forced) = (draining(), draining())
     released.putPod("u1", metadata: deleted)
     #expect(released.stopGraceMilliseconds("u1") == 30_000)
@@ -38,7 +38,7 @@ import Testing
     #expect(forced.running("u1") == 0)
   }
 
-  @Test func `waits on, and no longer, under an agent that was restarted`() {
+  @Test func `the drain continues after an agent restart, and is still bounded`() {
     var harness = draining()
     harness.killAgent()
     harness.start()

@@ -3,7 +3,7 @@ import Testing
 
 @testable import NodeAgentCore
 
-@Suite struct `Texts of pods` {
+@Suite struct `Text formats in pods` {
   /// core/v1 Container.command: "$(VAR_NAME)" is expanded, an unresolved reference is kept, and
   /// "$$" becomes "$".
   @Test(arguments: [
@@ -11,7 +11,7 @@ import Testing
     ("$$(NAME)", "$(NAME)"), ("$$$(NAME)", "$value"), ("$NAME", "$NAME"), ("$(NAME", "$(NAME"),
     ("100$", "100$"), ("$()", "$()"), ("é$(NAME)\u{301}", "évalue\u{301}"),
   ])
-  func `a variable in a command`(text: String, expanded: String) throws {
+  func `variable references in a command are expanded`(text: String, expanded: String) throws {
     let variables = [EnvironmentVariable("NAME", "value")]
     #expect(try VariableExpansion(variables).expand(text, field: "command") == expanded)
   }
@@ -22,11 +22,11 @@ import Testing
     (1_795_368_600, "2026-11-22T17:30:00Z"), (4_102_444_799, "2099-12-31T23:59:59Z"),
     (-1, "1969-12-31T23:59:59Z"), (1_709_164_800, "2024-02-29T00:00:00Z"),
   ])
-  func `a civil time`(seconds: Int64, text: String) {
+  func `a time is formatted as RFC 3339`(seconds: Int64, text: String) {
     #expect(WallTime(milliseconds: seconds * 1000).rfc3339 == text)
   }
 
-  @Test func `a civil time with nanoseconds`() {
+  @Test func `a time is formatted as RFC 3339 with nanoseconds`() {
     #expect(WallTime(milliseconds: 7).rfc3339Nano == "1970-01-01T00:00:00.007000000Z")
   }
 }

@@ -5,7 +5,7 @@ import Testing
 
 /// Init containers, sidecars, deadlines and hooks. A fake supervisor executes each plan
 /// immediately.
-@Suite struct `A pod's life` {
+@Suite struct `The pod lifecycle` {
   /// Drives the planner, and records the order in which containers are started and stopped.
   private struct Simulation {
     let planner = PodPlanner()
@@ -114,7 +114,7 @@ import Testing
   }
 
   /// Kubernetes' "Init Containers": each must complete successfully before the next one starts.
-  @Test func `init containers run one after the other, then all others`() {
+  @Test func `init containers run one at a time before the other containers`() {
     var simulation = Simulation(pod(initial: ["a", "b"]))
     #expect(simulation.drainActions() == ["start a"])
     let status = simulation.status
@@ -133,7 +133,7 @@ import Testing
     #expect(simulation.drainActions() == ["start main"])
   }
 
-  @Test func `an init container that fails is tried again, unless the pod is never restarted`() {
+  @Test func `a failed init container is retried unless the restart policy is Never`() {
     var simulation = Simulation(pod(initial: ["a"]))
     simulation.exitContainer("a", code: 1)
     #expect(simulation.drainActions() == ["start a", "start a"])
@@ -145,7 +145,7 @@ import Testing
   }
 
   /// Kubernetes' "Sidecar Containers": they start in order, and stop last, in reverse order.
-  @Test func `sidecars go on beside the others and end after them, the last one first`() {
+  @Test func `sidecars run alongside the other containers and stop last, in reverse order`() {
     var simulation = Simulation(pod(.never, initial: ["s1", "a", "s2"], sidecars: ["s1", "s2"]))
     #expect(simulation.drainActions() == ["start s1"])
     simulation.view.health.started = ["s1"]
@@ -171,7 +171,7 @@ import Testing
   }
 
   @Test(arguments: [["main", "other"], ["a"]])
-  func `a finished pod's sidecar has ended, too`(last: [String]) {
+  func `the sidecar of a finished pod is terminated too`(last: [String]) {
     var simulation = Simulation(
       pod(.never, initial: last == ["a"] ? ["s", "a"] : ["s"], sidecars: ["s"]))
     simulation.view.health.started = ["s"]
@@ -185,7 +185,7 @@ import Testing
     #expect(exit.code == 143 && simulation.status.phase == .failed)
   }
 
-  @Test func `a sidecar that waits for its next start has ended with its pod`() {
+  @Test func `a sidecar in restart backoff is terminated when its pod finishes`() {
     var simulation = Simulation(pod(.never, initial: ["s"], sidecars: ["s"]))
     simulation.view.health.started = ["s"]
     simulation.runUntilIdle()
@@ -204,7 +204,7 @@ import Testing
     #expect(simulation.status.phase == .succeeded)
   }
 
-  @Test func `a deleted pod's sidecars end with what is left of the grace period`() {
+  @Test func `a deleted pod's sidecars get the remainder of the grace period`() {
     var pod = pod(initial: ["s"], sidecars: ["s"])
     var simulation = Simulation(pod)
     simulation.view.health.started = ["s"]
@@ -222,7 +222,7 @@ import Testing
   }
 
   /// The kubelet's active_deadline.go.
-  @Test func `a pod whose deadline has passed is ended and has failed`() {
+  @Test func `a pod that exceeds its active deadline is stopped and fails`() {
     var pod = pod()
     pod.activeDeadlineSeconds = 5
     var simulation = Simulation(pod)
@@ -243,7 +243,7 @@ import Testing
     #expect(status.message == "Pod was active on the node longer than the specified deadline")
   }
 
-  @Test func `a pod that ended in time stays as it ended`() {
+  @Test func `a pod that completed before its deadline stays Succeeded`() {
     var simulation = Simulation(pod(.never))
     simulation.view.activeDeadline = simulation.now + .seconds(5)
     simulation.exitContainer("main")
@@ -253,7 +253,7 @@ import Testing
     #expect(simulation.status.phase == .succeeded)
   }
 
-  @Test func `what a container wants done before its end takes from its grace period`() {
+  @Test func `a preStop hook counts toward the container's grace period`() {
     let pod = pod()
     var simulation = Simulation(pod)
     simulation.view.health.preStops = ["main": .pending]
@@ -271,7 +271,7 @@ import Testing
     #expect(simulation.drainActions() == ["stop main 20"])
   }
 
-  @Test func `a sidecar's hook does not wait for the others' end`() {
+  @Test func `a sidecar's preStop hook does not wait for the other containers to exit`() {
     let pod = pod(initial: ["s"], sidecars: ["s"])
     var simulation = Simulation(pod)
     simulation.view.health.started = ["s"]
@@ -297,7 +297,7 @@ import Testing
     #expect(Set(simulation.drainActions()) == ["pre-stop main", "stop other 30"])
   }
 
-  @Test func `a container that fails its probe has not succeeded by leaving with code 0`() {
+  @Test func `a container that fails its probe counts as failed even if it exits with code 0`() {
     var simulation = Simulation(pod(.onFailure))
     simulation.exitContainer("other")
     simulation.view.health.failing = ["main"]
@@ -318,7 +318,8 @@ import Testing
     #expect(simulation.drainActions() == ["start a", "stop a 30", "start a"])
   }
 
-  @Test func `a container that fails its probe is ended, and started as the policy says`() {
+  @Test func `a container that fails its probe is stopped, and restarted according to the policy`()
+  {
     for (policy, next) in [(Pod.RestartPolicy.always, ["start main"]), (.never, [])] {
       var simulation = Simulation(pod(policy))
       _ = simulation.drainActions()

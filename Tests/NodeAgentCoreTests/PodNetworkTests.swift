@@ -27,14 +27,14 @@ import Testing
     try CNIChain(parsing: Bytes(text), path: "f", ports: spec().ports, settings: NetworkSettings())
   }
 
-  @Test func `ranges are read strictly and cut into parts`() {
+  @Test func `IP ranges are parsed strictly and split into subnets`() {
     let wrong = ["10.0.0.0", "10.0.0/8", "10.0.0.256/8", "10.0.0.0/33", "+10.0.0.0/8", "::/0"]
     #expect(wrong.compactMap { IPv4Range($0) }.isEmpty)
     let parts = [0, 255, 256, -1].map { IPv4Range("10.244.7.7/16")?.subnet($0, prefixLength: 24) }
     #expect(parts.map { $0?.description } == ["10.244.0.0/24", "10.244.255.0/24", nil, nil])
   }
 
-  @Test func `addresses go round, so that the last one given comes last`() {
+  @Test func `addresses are allocated round-robin, so the last one used is reused last`() {
     let table: [(range: String, last: String, ends: [UInt128])] = [
       ("10.0.0.8/29", "", [10, 11, 12, 13, 14]),
       ("10.0.0.8/29", "10.0.0.11", [12, 13, 14, 10, 11]),
@@ -50,7 +50,7 @@ import Testing
     }
   }
 
-  @Test func `a hostIP that is no address never becomes part of a rule`() throws {
+  @Test func `an invalid hostIP never becomes part of an nftables rule`() throws {
     let attachment = PodAttachment(try spec(hostIP: "192.0.2.1 accept"), sandboxID: "1", chain: nil)
     #expect(throws: HostFailure.self) {
       try PodLink(attachment).checkPorts(for: IPFamily.allCases)
@@ -61,7 +61,7 @@ import Testing
   }
 
   // CNI specification 1.1, section 3, "Deriving request configuration from plugin configuration".
-  @Test func `a plugin gets the list's name, its capabilities and the last result`() throws {
+  @Test func `a plugin gets the network name, its capabilities and the previous result`() throws {
     let written = PodAttachment(try spec(), sandboxID: "1", chain: try chain(Self.list))
     let read = try PodAttachment(decoding: written.encoded)
     #expect(read == written)
@@ -98,7 +98,7 @@ import Testing
     }
   }
 
-  @Test func `a configuration that cannot serve says why`() {
+  @Test func `an unusable CNI configuration is rejected with a reason`() {
     let table = [
       ("{", "not valid JSON"), (#"{"type":"ptp"}"#, "network name"),
       (#"{"name":"n","plugins":[]}"#, "does not list any plugins"),
@@ -123,7 +123,7 @@ import Testing
     }
   }
 
-  @Test func `no damaged text traps its reader`() throws {
+  @Test func `corrupt input never crashes a decoder`() throws {
     let attachment = PodAttachment(try spec(), sandboxID: "1", chain: try chain(Self.list))
     let routing = NodeRouting(range: IPRange(NetworkSettings().podRange), nodeDirectory: "/n")
     let readers: [(Bytes, (Bytes) throws -> Void)] = [

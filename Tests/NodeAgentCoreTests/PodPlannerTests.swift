@@ -55,36 +55,36 @@ import Testing
     DesiredContainerState.Stop(graceMilliseconds: milliseconds, generation: generation)
   }
 
-  @Test func `a new pod gets its first orders, then a supervisor`() {
+  @Test func `a new pod gets its first desired state, then a supervisor`() {
     let view = PodPlanner.View(intent: .run(pod()))
     #expect(planner.plan(view, now: now) == [.saveDesiredState(desiredState()), .startSupervisor])
   }
 
-  @Test func `orders on disk without a supervisor only need the supervisor`() {
+  @Test func `a pod with a saved desired state and no supervisor only needs a supervisor`() {
     let view = PodPlanner.View(intent: .run(pod()), desiredState: desiredState())
     #expect(planner.plan(view, now: now) == [.startSupervisor])
   }
 
-  @Test func `what runs as ordered is left alone`() {
+  @Test func `a pod that matches its desired state needs no action`() {
     let view = PodPlanner.View(
       intent: .run(pod()), desiredState: desiredState(), observedState: running(),
       isSupervised: true)
     #expect(planner.plan(view, now: now).isEmpty)
   }
 
-  @Test func `a running process whose supervisor is lost gets a new one and no new start`() {
+  @Test func `a running container that lost its supervisor gets a new one and is not restarted`() {
     let view = PodPlanner.View(
       intent: .run(pod()), desiredState: desiredState(), observedState: running())
     #expect(planner.plan(view, now: now) == [.startSupervisor])
   }
 
-  @Test func `a start under way is not ordered twice`() {
+  @Test func `a start in progress is not requested twice`() {
     let view = PodPlanner.View(
       intent: .run(pod()), desiredState: desiredState(), isSupervised: true)
     #expect(planner.plan(view, now: now).isEmpty)
   }
 
-  @Test func `the first restart comes at once`() {
+  @Test func `the first restart is immediate`() {
     let view = PodPlanner.View(
       intent: .run(pod()), desiredState: desiredState(), observedState: exited(),
       isSupervised: true,
@@ -111,7 +111,7 @@ import Testing
     #expect(planner.plan(view, now: due).count == 1)
   }
 
-  @Test func `a run of ten minutes clears the row of restarts`() {
+  @Test func `a run of ten minutes resets the restart backoff`() {
     let view = PodPlanner.View(
       intent: .run(pod()), desiredState: desiredState(attempt: 7, streak: 6),
       observedState: exited(attempt: 7, code: 1, ran: 600_000), isSupervised: true,
@@ -122,7 +122,7 @@ import Testing
       ])
   }
 
-  @Test func `what a node took down with it starts again at once, even with code 0`() {
+  @Test func `a container that a node shutdown stopped restarts immediately, even with code 0`() {
     let exit = ContainerExit(
       attempt: 7, code: 0, reason: .nodeShutdown, startedAt: WallTime(milliseconds: 5),
       finishedAt: WallTime(milliseconds: 9), ranMilliseconds: 4)
@@ -141,7 +141,7 @@ import Testing
   @Test(arguments: [
     (Pod.RestartPolicy.never, Int32(1)), (.never, 0), (.onFailure, 0),
   ])
-  func `a container that ended for good releases the supervisor`(
+  func `a permanently terminated container releases the supervisor`(
     policy: Pod.RestartPolicy, code: Int32
   ) {
     let view = PodPlanner.View(
@@ -157,7 +157,7 @@ import Testing
     #expect(planner.plan(released, now: now).isEmpty)
   }
 
-  @Test func `on failure restarts a failure`() {
+  @Test func `the policy OnFailure restarts a failed container`() {
     let view = PodPlanner.View(
       intent: .run(pod(.onFailure)), desiredState: desiredState(), observedState: exited(code: 3),
       isSupervised: true,
@@ -168,7 +168,7 @@ import Testing
       ])
   }
 
-  @Test func `a pod that is being deleted is stopped with its grace`() {
+  @Test func `a pod that is being deleted is stopped with its grace period`() {
     let view = PodPlanner.View(
       intent: .stop(pod(grace: 7)), desiredState: desiredState(), observedState: running(),
       isSupervised: true)
@@ -180,7 +180,7 @@ import Testing
     #expect(planner.plan(again, now: now).isEmpty)
   }
 
-  @Test func `a shorter grace overrides and a longer one does not prolong`() {
+  @Test func `a shorter grace period overrides a stop, and a longer one does not extend it`() {
     let stopping = desiredState(stop: stop(7000, 2), generation: 2)
     func plan(grace: Int) -> [PodPlanner.Effect] {
       let view = PodPlanner.View(
@@ -193,7 +193,7 @@ import Testing
     #expect(plan(grace: 60).isEmpty)
   }
 
-  @Test func `a pod that is gone is forgotten only after its supervisor ended`() {
+  @Test func `a deleted pod is removed only after its supervisor has exited`() {
     let stopped = desiredState(stop: stop(30_000, 2), generation: 2)
     let ended = exited(code: 143, generation: 2)
     var view = PodPlanner.View(
@@ -207,7 +207,7 @@ import Testing
     #expect(planner.plan(view, now: now) == [.removePod])
   }
 
-  @Test func `a pod that goes while its supervisor starts it waits for the answer`() {
+  @Test func `a pod that is deleted during its start waits for the supervisor's result`() {
     let stopping = desiredState(stop: stop(30_000, 2), generation: 2)
     var view = PodPlanner.View(
       intent: .remove(graceSeconds: 30), desiredState: desiredState(), isSupervised: true)
@@ -224,11 +224,11 @@ import Testing
     #expect(planner.plan(view, now: now) == [.removePod])
   }
 
-  @Test func `a pod that was never ordered and is gone is just forgotten`() {
+  @Test func `a deleted pod that never had a desired state is removed immediately`() {
     #expect(planner.plan(.init(intent: .remove(graceSeconds: 30)), now: now) == [.removePod])
   }
 
-  @Test func `a pod that is being deleted keeps its entry until the key goes`() {
+  @Test func `a terminating pod stays on the node until its key is deleted`() {
     let view = PodPlanner.View(
       intent: .stop(pod()),
       desiredState: desiredState(stop: stop(30_000, 2), generation: 3, isReleased: true),
@@ -236,7 +236,7 @@ import Testing
     #expect(planner.plan(view, now: now).isEmpty)
   }
 
-  @Test func `a changed command stops the process and starts the new one without back-off`() {
+  @Test func `a changed command stops the process and starts the new one without backoff`() {
     var changed = shell
     changed.arguments = ["/bin/sleep", "61"]
     let desired = pod(containers: [changed])
@@ -254,7 +254,7 @@ import Testing
     #expect(planner.plan(ended, now: now) == [.saveDesiredState(next)])
   }
 
-  @Test func `a container that the pod no longer names is stopped, then dropped`() {
+  @Test func `a container that was removed from the pod is stopped, then dropped`() {
     let other = ContainerSpec(name: "other", arguments: ["/bin/true"])
     let desired = pod(containers: [other])
     let view = PodPlanner.View(
@@ -275,7 +275,7 @@ import Testing
     #expect(planner.plan(ended, now: now) == [.saveDesiredState(rest)])
   }
 
-  @Test func `a value that cannot be run stops what ran`() {
+  @Test func `an invalid spec stops the running containers`() {
     let view = PodPlanner.View(
       intent: .invalid(.missing(field: "spec.containers"), isDeleted: false),
       desiredState: desiredState(),

@@ -55,7 +55,7 @@ import Testing
     return PodStatus(view, backoff: backoff)
   }
 
-  @Test func `Pending until every container has begun`() {
+  @Test func `a pod is Pending until every container has started`() {
     let pod = pod(.always, names: ["main", "side"])
     #expect(status(.run(pod), nil, nil).phase == .pending)
     let half = status(.run(pod), desiredState(pod), observedState([("main", running())]))
@@ -69,7 +69,7 @@ import Testing
     (Pod.RestartPolicy.never, Int32(0), PodStatus.Phase.succeeded), (.never, 1, .failed),
     (.onFailure, 0, .succeeded), (.onFailure, 1, .running), (.always, 0, .running),
   ])
-  func `after the only container has ended`(
+  func `the restart policy and exit code decide the phase after the only container exits`(
     policy: Pod.RestartPolicy, code: Int32, phase: PodStatus.Phase
   ) {
     let pod = pod(policy)
@@ -93,7 +93,7 @@ import Testing
     )
   }
 
-  @Test func `a crash loop shows as waiting, with the last end beside it`() {
+  @Test func `a crash loop is reported as waiting, with the last exit as its last state`() {
     let pod = pod(.always)
     let result = status(
       .run(pod), desiredState(pod, attempt: 3, streak: 2),
@@ -106,14 +106,14 @@ import Testing
     #expect(result.containers[0].restartCount == 2)
   }
 
-  @Test func `a stopped pod has ended, whatever its policy`() {
+  @Test func `a stopped pod is terminated regardless of its restart policy`() {
     let pod = pod(.always)
     let ended = status(.stop(pod), desiredState(pod), observedState([("main", .exited(exit(143)))]))
     #expect(ended.phase == .failed)
     #expect(ended.containers[0].state == .terminated(exit(143)))
   }
 
-  @Test func `a value that cannot be run says why`() {
+  @Test func `an invalid spec is reported with its reason`() {
     let error = PodError.missing(field: "spec.containers")
     let result = status(.invalid(error, isDeleted: false), nil, nil)
     #expect(result.phase == .pending && result.reason == "CreateContainerConfigError")
@@ -121,7 +121,7 @@ import Testing
     #expect(status(.invalid(error, isDeleted: true), nil, nil).phase == .failed)
   }
 
-  @Test func `is written as Kubernetes writes it`() throws {
+  @Test func `the status is encoded in the Kubernetes format`() throws {
     var pod = pod(.always)
     pod.traits["main"] = ContainerTraits()
     pod.traits["main"]?.image = "registry.example/web:7"
@@ -153,7 +153,7 @@ import Testing
   }
 
   /// Otherwise a pod that is deleted while it restarts would never be reported as terminated.
-  @Test func `a restart that was ordered and called off leaves the attempt before it`() throws {
+  @Test func `a canceled restart reports the exit of the previous attempt`() throws {
     let pod = pod(.always)
     var desiredState = desiredState(pod, attempt: 2)
     desiredState.generation = 3

@@ -50,7 +50,7 @@ import Testing
     return try #require(exit)
   }
 
-  @Test func `a process is held until its identity is saved`() {
+  @Test func `a process stays paused until its identity is saved`() {
     var supervision = PodSupervision()
     #expect(
       step(&supervision, .desiredStateChanged(desiredState(1))) == [.spawn(shell, attempt: 1)])
@@ -79,7 +79,7 @@ import Testing
         == [.save, .unpause(name: "main")])
   }
 
-  @Test func `what is spawned together is saved before any of it is let go`() {
+  @Test func `containers that are spawned together are all saved before any is unpaused`() {
     let second = ContainerSpec(name: "second", arguments: ["/bin/true"])
     var supervision = PodSupervision()
     _ = step(
@@ -100,13 +100,13 @@ import Testing
     #expect(effects == [.save, .unpause(name: "main"), .unpause(name: "second")])
   }
 
-  @Test func `the same orders again change nothing`() {
+  @Test func `a repeated desired state has no effect`() {
     var supervision = started()
     #expect(step(&supervision, .desiredStateChanged(desiredState(1))).isEmpty)
     #expect(step(&supervision, .desiredStateChanged(desiredState(2))) == [.save])
   }
 
-  @Test func `an attempt that is on record is never started again`() {
+  @Test func `a recorded attempt is never started again`() {
     var supervision = started()
     _ = step(&supervision, .exited(name: "main", .init(code: 3)))
     #expect(step(&supervision, .desiredStateChanged(desiredState(2))) == [.save])
@@ -118,7 +118,7 @@ import Testing
       ])
   }
 
-  @Test func `an end is swept and saved, and the one before it kept`() throws {
+  @Test func `an exit is cleaned up and saved, and the previous exit is kept`() throws {
     var supervision = started()
     #expect(
       step(&supervision, .exited(name: "main", .init(code: 3)), at: 4)
@@ -135,14 +135,14 @@ import Testing
     #expect(second.code == 137 && second.signal == 9 && second.attempt == 2)
   }
 
-  @Test func `a kill for want of memory is named so`() throws {
+  @Test func `an OOM kill is reported as OOMKilled`() throws {
     var supervision = started()
     _ = step(&supervision, .exited(name: "main", .init(code: 0, signal: 9, wasOutOfMemory: true)))
     let exit = try lastExit(supervision)
     #expect(exit.reason == .outOfMemory && exit.code == 137)
   }
 
-  @Test func `a stop terminates, waits, then kills`() {
+  @Test func `a stop sends the stop signal, waits for the grace period, and then kills`() {
     var supervision = started()
     #expect(
       step(&supervision, .desiredStateChanged(desiredState(2, stop: 5000)), at: 10) == [
@@ -153,7 +153,7 @@ import Testing
     #expect(step(&supervision, .tick, at: 16).isEmpty)
   }
 
-  @Test func `no grace kills at once, and a shorter grace comes sooner`() {
+  @Test func `a zero grace period kills immediately, and a shorter one moves the kill forward`() {
     var supervision = started()
     #expect(
       step(&supervision, .desiredStateChanged(desiredState(2, stop: 0)), at: 10)
@@ -166,7 +166,7 @@ import Testing
       ])
   }
 
-  @Test func `a stop before the start prevents it`() {
+  @Test func `a stop before the start prevents the start`() {
     var supervision = PodSupervision()
     #expect(step(&supervision, .desiredStateChanged(desiredState(1, stop: 1000))) == [.save])
     #expect(
@@ -175,7 +175,7 @@ import Testing
       ])
   }
 
-  @Test func `released it ends when the last process has`() {
+  @Test func `a released supervisor exits when its last process has exited`() {
     var supervision = started()
     #expect(step(&supervision, .desiredStateChanged(desiredState(2, isReleased: true))) == [.save])
     #expect(
@@ -183,7 +183,7 @@ import Testing
         == [.cleanUp(name: "main", identity(7)), .save, .exit])
   }
 
-  @Test func `a command that cannot be executed is an end of its own kind`() throws {
+  @Test func `a command that cannot be executed is recorded as a start error`() throws {
     var supervision = PodSupervision()
     _ = step(&supervision, .desiredStateChanged(desiredState(1)))
     #expect(
@@ -193,7 +193,7 @@ import Testing
     #expect(exit.reason == .startError && exit.code == 128 && exit.message == "no such file")
   }
 
-  @Test func `an end that nobody saw is swept and recorded as unknown`() throws {
+  @Test func `an unobserved exit is cleaned up and recorded as unknown`() throws {
     var supervision = PodSupervision(observedState: started().observedState)
     #expect(
       step(&supervision, .start(boot: "b")) == [.cleanUp(name: "main", identity(7)), .save])
@@ -202,7 +202,7 @@ import Testing
     #expect(step(&supervision, .desiredStateChanged(desiredState(1))).isEmpty)
   }
 
-  @Test func `a container that still runs is adopted, let go, and can be stopped`() throws {
+  @Test func `a running container is adopted and unpaused, and can be stopped`() throws {
     var supervision = PodSupervision(observedState: started().observedState)
     var effects: [PodSupervision.Effect] = []
     let minuteLater = Moment(instant: at(0), wall: WallTime(milliseconds: 61_000))
@@ -220,7 +220,7 @@ import Testing
     #expect(exit.code == 137 && exit.reason == .unknown && exit.ranMilliseconds == 62_000)
   }
 
-  @Test func `an end that somebody else saw keeps its code and its message`() throws {
+  @Test func `an exit that another process recorded keeps its code and its message`() throws {
     var supervision = PodSupervision(observedState: started().observedState)
     var status = ProcessExitStatus(code: 3)
     status.message = "no database"
@@ -229,7 +229,7 @@ import Testing
     #expect(exit.code == 3 && exit.reason == .error && exit.message == "no database")
   }
 
-  @Test func `a container that was made and never recorded is swept and made anew`() {
+  @Test func `a container that was created but never recorded is cleaned up and recreated`() {
     var supervision = PodSupervision(observedState: ObservedPodState(generation: 1))
     #expect(
       step(&supervision, .start(boot: "b", found: ["main": .needsCleanup]))
@@ -238,7 +238,7 @@ import Testing
       step(&supervision, .desiredStateChanged(desiredState(1))) == [.spawn(shell, attempt: 1)])
   }
 
-  @Test func `a stop calls off the spawn that is under way, and its late answers are dropped`() {
+  @Test func `a stop cancels a spawn in progress, and its late events are ignored`() {
     var supervision = PodSupervision()
     _ = step(&supervision, .desiredStateChanged(desiredState(1)))
     #expect(
@@ -250,7 +250,7 @@ import Testing
     #expect(supervision.observedState == ObservedPodState(generation: 2))
   }
 
-  @Test func `without containers it waits, writes nothing, and ends when released`() {
+  @Test func `a supervisor without containers waits, writes nothing, and exits when released`() {
     var supervision = PodSupervision()
     #expect(step(&supervision, .start(boot: "b")).isEmpty)
     #expect(
@@ -269,7 +269,7 @@ import Testing
     return desiredState
   }
 
-  @Test func `a resize is recorded once it is in force, and tried again until then`() {
+  @Test func `a resize is retried until it is applied, and is recorded only then`() {
     let (large, small) = (sized(1, memoryBytes: 2000), sized(2, memoryBytes: 1000))
     let resize = PodSupervision.Effect.resize(
       small.resources, containers: ["main": small.resources.total])
@@ -292,7 +292,7 @@ import Testing
     #expect(supervision.observedState["main"]?.resizeFailure == nil)
   }
 
-  @Test func `lost after any effect, each attempt of a container runs once and leaves nothing`() {
+  @Test func `if supervisors crash after any effect, each attempt runs once and leaks nothing`() {
     var settings = HollowRuntime.Settings()
     (settings.supervisorLosses, settings.unobservedExits) = (Ratio(1, in: 4), Ratio(1, in: 2))
     var reasons: Set<ContainerExit.Reason> = []
@@ -319,13 +319,13 @@ import Testing
     #expect(reasons == [.completed, .unknown])
   }
 
-  @Test func `what ran before a reboot was lost with the node`() throws {
+  @Test func `a container from before a reboot is recorded as stopped by a node shutdown`() throws {
     var supervision = PodSupervision(observedState: started().observedState)
     _ = step(&supervision, .start(boot: "another"))
     #expect(try lastExit(supervision).reason == .nodeShutdown)
   }
 
-  @Test func `a node that goes down ends everything, and starts nothing more`() throws {
+  @Test func `a node shutdown stops all containers and prevents new starts`() throws {
     var supervision = started()
     #expect(
       step(&supervision, .shutdown(graceMilliseconds: 10_000), at: 10)

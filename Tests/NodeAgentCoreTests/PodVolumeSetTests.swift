@@ -96,13 +96,14 @@ import Testing
     ]
   }
 
-  @Test func `each kind of volume has its contents`() throws {
+  @Test func `each kind of volume gets the expected contents`() throws {
     for (pod, backing) in supported {
       #expect(try contents(json(pod)).volumes == [.init("v", backing)], "\(pod)")
     }
   }
 
-  @Test func `a missing source holds a new pod back, and is left out of a refresh`() throws {
+  @Test func `a missing ConfigMap or Secret blocks a new pod, and is skipped in a refresh`() throws
+  {
     let item = "'items':[{'key':'k','path':'k'}]"
     for (volume, reason) in [
       ("'configMap':{'name':'db'}", "configmap \"db\" not found"),
@@ -116,7 +117,7 @@ import Testing
     }
   }
 
-  @Test func `other kinds are refused by name`() {
+  @Test func `unsupported volume kinds are rejected by name`() {
     let prefix = "spec.volumes[0]."
     for (pod, fields) in [
       (text("'iscsi':{}"), [prefix + "iscsi"]),
@@ -151,7 +152,7 @@ import Testing
     #expect(["/a", "..data", "./..1/a", "."].compactMap(VolumePath.projected) == [])
   }
 
-  @Test func `the first limit that is exceeded is named`() throws {
+  @Test func `the first exceeded storage limit is named in the message`() throws {
     func container(_ name: String, _ limit: String) -> String {
       "{'name':'\(name)','resources':{'limits':{'ephemeral-storage':'\(limit)'}}}"
     }
@@ -176,7 +177,7 @@ import Testing
     #expect(try EphemeralStorageLimits(unlimited).isEmpty && !limits.isEmpty)
   }
 
-  @Test func `a Service is spelled out as variables`() throws {
+  @Test func `a Service is expanded to environment variables`() throws {
     let expected = """
       SERVICE_HOST=fd00::7 SERVICE_PORT=53 SERVICE_PORT_WEB_UI=80 PORT=udp://[fd00::7]:53 \
       PORT_53_UDP=udp://[fd00::7]:53 PORT_53_UDP_PROTO=udp PORT_53_UDP_PORT=53 \
@@ -186,7 +187,7 @@ import Testing
     #expect(ServiceVariables.of(try json(text(token))).map { "\($0.name)=\($0.value)" } == expected)
   }
 
-  @Test func `nonsense never traps, and never names a file outside the volumes`() throws {
+  @Test func `invalid specs never cause a crash or a path outside the volumes`() throws {
     let invalidValues: [JSONValue] = [
       nil, true, -1, 9_223_372_036_854_775_807, "", "../x", "/", "8Ei", [], [:],
     ]

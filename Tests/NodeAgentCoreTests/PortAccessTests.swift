@@ -26,7 +26,7 @@ import Testing
     return try JSONValue(parsing: review.call.body)["spec"]
   }
 
-  @Test func `the token's user is reviewed for each permission in turn`() throws {
+  @Test func `the token's user is reviewed for each permission in order`() throws {
     var check = AccessCheck(authorization: "bearer abc", node: "n1", permissions: permissions)
     let user: JSONValue = ["username": "ada", "uid": "7", "groups": ["dev"], "extra": ["k": ["v"]]]
     #expect(try respond(["authenticated": true, "user": user], to: &check) == ["token": "abc"])
@@ -105,7 +105,7 @@ import Testing
 
 /// The formats are those of the kernel's admin-guide/cgroup-v2 and cgroup-v1/blkio-controller.
 @Suite struct `Disk counters` {
-  @Test func `are the same in both cgroup versions`() {
+  @Test func `disk counters are parsed to the same values in both cgroup versions`() {
     let expected = [
       DiskCounters(device: "8:16", reads: 192, writes: 353, readBytes: 1459, writtenBytes: 3147)
     ]

@@ -22,7 +22,7 @@ import Testing
     [.memory: AvailableResource(available: available, capacity: 1000)]
   }
 
-  @Test func `a threshold is an amount, a share, or the smaller of both`() {
+  @Test func `a threshold is an amount, a percentage, or the smaller of the two`() {
     let rows: [(String, Int64?)] = [
       ("1Ki", 1024), ("7.5%", 750), ("5%:100", 100), ("5%:1Gi", 500), ("100%", 0), ("", nil),
       ("101%", nil), ("-1", nil), ("nan%", nil), ("5%:6%", nil), ("5%:", nil), ("much", nil),
@@ -36,7 +36,7 @@ import Testing
     }
   }
 
-  @Test func `soft thresholds wait, and conditions outlast their cause`() {
+  @Test func `soft thresholds have a grace period, and conditions have a transition period`() {
     let rows: [(second: Int64, available: Int64, graces: [Int], isPressed: Bool)] = [
       (0, 200, [], false), (1, 199, [], true), (5, 220, [], true),
       // The soft threshold's grace period starts again.
@@ -65,7 +65,7 @@ import Testing
     ]
   }
 
-  @Test func `pods go by excess, then by priority, then by use`() {
+  @Test func `pods are evicted by exceeded requests, then by priority, then by usage`() {
     let rows: [(uid: String, priority: Int64, request: Int64, use: Int64)] = [
       ("a", -5, 900, 800), ("b", 9, 0, 700), ("c", 0, 500, 600), ("d", 0, 10, 200),
       ("e", 2_000_000_000, 0, 999), ("f", 1, 5, 5),
@@ -94,7 +94,7 @@ import Testing
     #expect(metThreshold(.memory).failure(of: pods[3]).message == cause + use)
   }
 
-  @Test func `only some pods are still admitted`() {
+  @Test func `a node under pressure rejects new pods, with the kubelet's exceptions`() {
     let tolerant: JSONValue = ["tolerations": [["operator": "Exists"]]]
     let rows: [(JSONValue, Set<Pressure>, String?)] = [
       (spec(), [], nil), (spec(), [.memory], "MemoryPressure"), (spec(request: 1), [.memory], nil),
@@ -109,7 +109,8 @@ import Testing
     }
   }
 
-  @Test func `one pod goes at a time, and a hard shortage hurries it`() throws {
+  @Test func `one pod is evicted at a time, and a hard threshold shortens its grace period`() throws
+  {
     var harness = NodeHarness { $0.agent.eviction = settings }
     harness.start()
     for uid in ["large", "small"] { harness.putPod(uid) }
@@ -133,7 +134,7 @@ import Testing
     #expect(harness.podEvents.map(\.reason) == ["Evicted"])
   }
 
-  @Test func `a hard shortage does not wait for a pod to leave its Services`() {
+  @Test func `a hard eviction does not wait for connection draining`() {
     var harness = NodeHarness {
       $0.agent.eviction = settings
       $0.agent.eviction.softPeriods = [:]
@@ -149,7 +150,7 @@ import Testing
     }
   }
 
-  @Test func `a pod that has long been ending is hurried, and no other goes meanwhile`() {
+  @Test func `a slowly terminating pod gets a shorter grace period before any other is evicted`() {
     var harness = NodeHarness(seed: 3) {
       $0.agent.eviction = settings
       $0.runtime.stopMillisecondsMax = 1_000_000_000

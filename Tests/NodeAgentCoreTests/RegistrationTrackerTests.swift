@@ -18,7 +18,7 @@ import Testing
     return tracker.state
   }
 
-  @Test func `is requested again after a restore, but not after a deletion`() {
+  @Test func `a Node is registered again after a restore, but not after a deletion`() {
     #expect(state(from: .unregistered, listing: "/network/nodes/n10") == .unregistered)
     #expect(state(from: .unregistered, listing: "/network/nodes/n1") == .registered)
     #expect(state(from: .registered) == .unregistered)

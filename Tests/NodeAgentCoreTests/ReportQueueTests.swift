@@ -4,7 +4,7 @@ import Testing
 
 @testable import NodeAgentCore
 
-@Suite struct `What is left to report` {
+@Suite struct `The report queue` {
   private let key: Bytes = "/nodes/n1/actual/pods/u1"
   private let now = Instant(nanoseconds: 1_000_000_000)
 
@@ -17,7 +17,7 @@ import Testing
     return try #require(write)
   }
 
-  @Test func `a newer report replaces an older one, and one without change is none`() throws {
+  @Test func `a newer report replaces an older one, and an unchanged one is not written`() throws {
     var queue = ReportQueue()
     queue.set("1", at: key, by: now)
     queue.set("2", at: key, by: now)
@@ -29,7 +29,7 @@ import Testing
     #expect(queue.next(now: now) == nil && queue.nextDue == nil)
   }
 
-  @Test func `a report that changed while it was written is written again`() throws {
+  @Test func `a report that changes during its write is written again`() throws {
     var queue = ReportQueue()
     queue.set("1", at: key, by: now)
     let write = try next(&queue)
@@ -39,7 +39,7 @@ import Testing
     #expect(queue.next(now: now) == .init(key: key, value: "2", modRevision: 7))
   }
 
-  @Test func `a report waits for its time, and a more urgent one brings it forward`() {
+  @Test func `a report waits until it is due, and a more urgent one moves it forward`() {
     var queue = ReportQueue()
     let later = now + .seconds(1)
     queue.set("begins", at: key, by: later)
@@ -49,7 +49,7 @@ import Testing
     #expect(queue.next(now: now)?.value == "runs")
   }
 
-  @Test func `what the store holds is neither repeated nor left behind`() {
+  @Test func `after a list, stored reports are not rewritten and stale keys are deleted`() {
     var queue = ReportQueue()
     queue.set("1", at: key, by: now)
     queue.set("n", at: "/nodes/n1/actual/node", by: now)
@@ -64,7 +64,7 @@ import Testing
   }
 
   /// Otherwise a write whose outcome is unknown could replace its successor.
-  @Test func `after an unknown outcome the key is compared with what stood before`() throws {
+  @Test func `after an unknown outcome, the next write compares the last known revision`() throws {
     var queue = ReportQueue()
     queue.resync([stored(key, "0", 4)], now: now)
     queue.set("1", at: key, by: now)
@@ -80,7 +80,7 @@ import Testing
 
   /// Otherwise, if the pod is removed before the write is retried, the key that the lost write
   /// created would stay forever.
-  @Test func `what may have been written is found out before it is taken to be gone`() throws {
+  @Test func `a key with an unknown write outcome is checked before it counts as deleted`() throws {
     var queue = ReportQueue()
     queue.resync([], now: now)
     queue.set("1", at: key, by: now)
@@ -96,7 +96,7 @@ import Testing
     #expect(queue.nextDue == nil)
   }
 
-  @Test func `a list read while a report is written does not undo the answer`() throws {
+  @Test func `a list during a write does not overwrite the result of that write`() throws {
     var queue = ReportQueue()
     queue.set("1", at: key, by: now)
     let write = try next(&queue)

@@ -16,7 +16,7 @@ extension SandboxSpec {
 
 /// The expectations follow the Kubernetes documentation on pod DNS, host aliases and sysctls.
 @Suite struct `A pod's sandbox` {
-  @Test func `the host's name comes from the pod's name, hostname and subdomain`() throws {
+  @Test func `the host name is derived from the pod's name, hostname and subdomain`() throws {
     let long = String(repeating: "a", count: 62)
     let qualified = "h.s.shop.svc.cluster.local"
     let both = #""hostname":"h","subdomain":"s""#
@@ -35,7 +35,7 @@ extension SandboxSpec {
     }
   }
 
-  @Test func `a field that cannot be honoured is named`() {
+  @Test func `an unsupported sandbox field is named in the error`() {
     let long = String(repeating: "a", count: 40)
     let table = [
       (#""subdomain":"\#(long)","setHostnameAsFQDN":true"#, "spec.setHostnameAsFQDN"),
@@ -50,7 +50,7 @@ extension SandboxSpec {
     }
   }
 
-  @Test func `the resolver follows the policy, and dnsConfig adds to it`() throws {
+  @Test func `resolv.conf follows the dnsPolicy, and dnsConfig adds to it`() throws {
     let host = ResolverConfiguration(
       parsing: "# x\ndomain old\nsearch lan. .\nnameserver\t192.0.2.1 ; y\r\noptions ndots:1 edns0")
     let hosts = "search lan\nnameserver 192.0.2.1\noptions ndots:1 edns0\n"
@@ -81,7 +81,8 @@ extension SandboxSpec {
     }
   }
 
-  @Test func `a sysctl must be safe or allowed, and the pod's own`() throws {
+  @Test func `a sysctl must be safe or allowed, and belong to one of the pod's namespaces`() throws
+  {
     var settings = NetworkSettings()
     settings.allowedUnsafeSysctls = ["kernel/msg*", "net.core.somaxconn", "vm.swappiness"]
     let table: [(name: String, beside: String, objection: String?)] = [
@@ -104,7 +105,7 @@ extension SandboxSpec {
     #expect(try SandboxSpec(members: #""hostNetwork":true"#).effectiveSysctls.isEmpty)
   }
 
-  @Test func `containers and sidecars have host ports, other init containers none`() throws {
+  @Test func `containers and sidecars get host ports, but other init containers do not`() throws {
     let spec = try SandboxSpec(
       members: """
         "containers":[{"ports":[{"containerPort":1},{"containerPort":1,"hostPort":2}]}],

@@ -65,7 +65,7 @@ import Testing
     #expect(harness.store.watchCount == idleWatches)
   }
 
-  @Test mutating func `the list survives an update of the pod and a reboot without the store`() {
+  @Test mutating func `the Service list survives a pod update and a reboot without the store`() {
     harness.start()
     service("db", ["clusterIP": "10.96.0.7"])
     putPod("u1")

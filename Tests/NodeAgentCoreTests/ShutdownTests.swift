@@ -5,7 +5,7 @@ import Testing
 @testable import NodeAgentCore
 
 /// The order and the messages follow Kubernetes' "Node Shutdowns".
-@Suite struct `A node that shuts down` {
+@Suite struct `Graceful node shutdown` {
   private let shutdown = NodeShutdown(id: "1", boot: "b", graceSeconds: 20, criticalGraceSeconds: 7)
 
   private func shuttingDown() -> NodeHarness {
@@ -19,7 +19,7 @@ import Testing
     return harness
   }
 
-  @Test func `ordinary pods leave their Services and end, and then critical ones`() throws {
+  @Test func `regular pods are drained and stopped before critical pods`() throws {
     var harness = shuttingDown()
     #expect(try harness.condition("Ready", of: "node")?["message"] == "node is shutting down")
     #expect(try harness.condition("Ready", of: "pods/web")?["status"] == "False")
@@ -42,7 +42,7 @@ import Testing
     }
   }
 
-  @Test func `without the store pods end too, and are reported after the reboot`() throws {
+  @Test func `pods also stop without the store, and are reported after the reboot`() throws {
     var harness = shuttingDown()
     harness.isPartitioned = true
     harness.advance(.seconds(11))
@@ -56,7 +56,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func `kept pods stop in the same order, and start again`(reboots: Bool) throws {
+  func `preserved pods stop in the same order, and start again afterwards`(reboots: Bool) throws {
     var (harness, request) = (NodeHarness(), shutdown)
     request.preservesPods = true
     #expect(try NodeShutdown(decoding: request.encoded) == request)
@@ -81,7 +81,7 @@ import Testing
     #expect(try harness.phase("once") == "Failed" && harness.phase("web") == "Running")
   }
 
-  @Test func `calling it off spares the pods that were not yet told`() {
+  @Test func `canceling the shutdown spares the pods that are not terminating yet`() {
     var harness = shuttingDown()
     harness.send(.shutdown(nil))
     harness.putPod("new")
@@ -89,7 +89,7 @@ import Testing
     #expect(["web", "dns", "new"].map(harness.running) == [0, 1, 1])
   }
 
-  @Test func `its files are read back, and damaged ones do not trap`() throws {
+  @Test func `the shutdown files round-trip, and corrupt ones do not cause a crash`() throws {
     let desiredState = try #require(shuttingDown().node.desiredState("web"))
     #expect(try DesiredPodState(decoding: desiredState.encoded) == desiredState)
     #expect(try NodeShutdown(decoding: shutdown.encoded) == shutdown)

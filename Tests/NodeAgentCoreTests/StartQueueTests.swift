@@ -3,7 +3,7 @@ import Testing
 
 @testable import NodeAgentCore
 
-@Suite struct `Pods that arrive together` {
+@Suite struct `The pod start queue` {
   private let uids = (1...6).map { "u\($0)" }
 
   private func harness(
@@ -27,7 +27,7 @@ import Testing
     return harness
   }
 
-  @Test func `begin two at a time, and each as soon as another runs`() {
+  @Test func `pods start two at a time, each as soon as another one is running`() {
     for seed: UInt64 in 1...10 {
       var harness = harness(seed: seed)
       var peak = 0
@@ -39,7 +39,7 @@ import Testing
     }
   }
 
-  @Test func `do not wait for one that cannot go on, or that was deleted`() {
+  @Test func `pods do not wait for a blocked or deleted pod`() {
     let unsupported = #""schedulingGroup":{"podGroupName":"a"},"#
     let missingSecret = """
       "initContainers":[{"name":"first","image":"web:1","envFrom":[{"secretRef":{"name":"no"}}]}],
@@ -53,7 +53,7 @@ import Testing
     #expect(!harness.node.podUIDs.contains("u4"))
   }
 
-  @Test func `wait for a slow one only for the length of a turn`() {
+  @Test func `pods wait for a slow start only until its slot times out`() {
     let start = Instant(nanoseconds: 0)
     var queue = StartQueue(slotsMax: 1)
     for uid in ["b", "c", "a"] { queue.add(uid, now: start) }

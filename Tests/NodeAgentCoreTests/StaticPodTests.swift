@@ -20,7 +20,7 @@ import Testing
     }
   }
 
-  @Test func `runs without the store, and stays when the store does not name it`() throws {
+  @Test func `a static pod runs without the store, and stays although the store lacks it`() throws {
     var harness = NodeHarness()
     harness.isPartitioned = true
     harness.start()
@@ -40,7 +40,7 @@ import Testing
     #expect(try harness.report(web.uid) == nil && harness.running(web.uid) == 0)
   }
 
-  @Test func `is replaced by its next version, and never runs beside it`() throws {
+  @Test func `a static pod is replaced by its next version, and never runs alongside it`() throws {
     var harness = NodeHarness()
     harness.start()
     let (first, second) = (try pod("one"), try pod("two"))
@@ -55,7 +55,7 @@ import Testing
     #expect(harness.running(first.uid) == 0 && harness.running(second.uid) == 1)
   }
 
-  @Test func `that a shutdown has ended runs again behind the reboot`() throws {
+  @Test func `a static pod that a shutdown terminated runs again after the reboot`() throws {
     var harness = NodeHarness()
     harness.start()
     let web = try pod()
@@ -74,7 +74,7 @@ import Testing
     #expect(harness.running(web.uid) == 1)
   }
 
-  @Test func `is the same pod however its file is laid out`() throws {
+  @Test func `a static pod's identity does not depend on the formatting of its manifest`() throws {
     let text =
       "# why\r\nkind: Pod\r\nmetadata:\r\n  name: web\r\nspec:\r\n  containers:\r\n  - {name: main, command: [serve]}\r\n---\r\n"
     #expect(try read("\u{FEFF}" + text) == pod())
@@ -85,7 +85,7 @@ import Testing
     ", volumes: [{name: v, persistentVolumeClaim: {claimName: c}}]",
     ", imagePullSecrets: [{name: s}]",
   ])
-  func `can name no other object`(extraFields: String) {
+  func `a static pod cannot refer to other API objects`(extraFields: String) {
     #expect(throws: StaticPod.ManifestError.self) { try pod(extraFields: extraFields) }
   }
 
@@ -93,7 +93,7 @@ import Testing
     "", "[", "kind: Service", "{kind: Pod, metadata: {name: A}}",
     "{kind: Pod, metadata: {name: a}}",
   ])
-  func `is not made of anything else`(text: String) {
+  func `a manifest that is not a valid Pod is rejected`(text: String) {
     #expect(throws: StaticPod.ManifestError.self) { try read(text) }
   }
 }

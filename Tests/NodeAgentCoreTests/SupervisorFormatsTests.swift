@@ -48,14 +48,14 @@ import Testing
     return ExitRecord(process: process, status: status)
   }
 
-  @Test func `files keep every field`() throws {
+  @Test func `state files preserve every field`() throws {
     #expect(try DesiredPodState(decoding: desiredState.encoded) == desiredState)
     #expect(try ObservedPodState(decoding: observedState.encoded) == observedState)
     #expect(try ExitRecord(decoding: exitRecord.encoded) == exitRecord)
   }
 
   /// Otherwise it would run a container's `arguments` on the host.
-  @Test func `a supervisor of the first release cannot read the orders of a container`() {
+  @Test func `a supervisor of the first release cannot read a container's desired state`() {
     #expect(!desiredState.encoded.text.contains("\"arguments\""))
   }
 
@@ -71,7 +71,7 @@ import Testing
     (.exited(code: 137), [7, 0, 0, 0, 4, 0, 0, 0, 137]), (.failed("d"), [8, 0, 0, 0, 1, 0x64]),
   ]
 
-  @Test func `frames keep their bytes, and are read wherever the stream is cut`() throws {
+  @Test func `the frame encoding is unchanged, and frames are decoded across any split`() throws {
     for (frame, bytes) in frames { #expect(frame.encoded.array == bytes) }
     let stream = Bytes(frames.flatMap(\.bytes))
     for cut in 0...stream.count {
@@ -81,7 +81,7 @@ import Testing
     }
   }
 
-  @Test func `a frame that cannot be one is refused`() {
+  @Test func `an invalid frame is rejected`() {
     let cases: [([UInt8], SupervisorFrameReader.Failure)] = [
       ([0, 0, 0, 0, 0], .unknownKind(0)), ([2, 1, 0, 0, 0], .tooLong(bytes: 1 << 24)),
       ([4, 0, 0, 0, 1, 9], .tooShort(kind: 4)),
@@ -92,7 +92,7 @@ import Testing
     }
   }
 
-  @Test func `damaged input is read or refused, and never traps`() {
+  @Test func `corrupt input is decoded or rejected without a crash`() {
     func read(frames bytes: Bytes) throws {
       var reader = SupervisorFrameReader()
       _ = try reader.read(bytes)
@@ -116,7 +116,7 @@ import Testing
     }
   }
 
-  @Test func `a killed supervisor comes back at once, unless it was killed just before`() {
+  @Test func `a killed supervisor restarts immediately, unless it was killed shortly before`() {
     var backoff = SupervisorBackoff()
     var now = Instant(nanoseconds: 0)
     let waits = [1, 1, 1, 60, 1].map { secondsRun in

@@ -6,7 +6,7 @@ import Testing
 @testable import NodeAgentCore
 
 /// A field that affects what runs is either supported or rejected by name.
-@Suite struct `What a pod asks of processes` {
+@Suite struct `Pod fields for host processes` {
   private func decode(
     spec: String = "", container: String = "", isAdopted: Bool = false
   ) throws(PodError) -> Pod {
@@ -51,7 +51,9 @@ import Testing
     ("", #","tty":true"#, "spec.containers[0].tty"),
     ("", #","lifecycle":{"stopSignal":"SIGUSR1"}"#, "spec.containers[0].lifecycle.stopSignal"),
   ])
-  func `what a process cannot be given is named`(spec: String, container: String, fields: String) {
+  func `a field that host processes do not support is named in the error`(
+    spec: String, container: String, fields: String
+  ) {
     #expect {
       try decode(spec: spec, container: container)
     } throws: { error in
@@ -66,7 +68,7 @@ import Testing
   }
 
   /// The fields that the API server adds to every pod.
-  @Test func `what every pod has is no reason`() throws {
+  @Test func `the default fields of every pod are accepted`() throws {
     let spec =
       Self.token + """
         "dnsPolicy":"ClusterFirst","restartPolicy":"Always","securityContext":{},"priority":0,
@@ -83,7 +85,7 @@ import Testing
   }
 
   /// core/v1 EnvVarSource, as the kubelet resolves it.
-  @Test func `variables tell of the pod and of the node`() throws {
+  @Test func `downward API variables resolve to pod and node values`() throws {
     func field(_ name: String, _ path: String) -> String {
       #"{"name":"\#(name)","valueFrom":{"fieldRef":{"fieldPath":"\#(path)"}}}"#
     }
@@ -107,7 +109,7 @@ import Testing
         == ["web", "u1", "n1", "10.0.0.7", "a b", "4", "250", "2", "web/4"])
   }
 
-  @Test func `probes and hooks, with Kubernetes' defaults and ports by name`() throws {
+  @Test func `probes and hooks are decoded with Kubernetes' defaults and named ports`() throws {
     let container = """
       ,"ports":[{"name":"web","containerPort":8080}],
       "readinessProbe":{"httpGet":{"path":"ready","port":"web","scheme":"HTTPS",

@@ -31,7 +31,7 @@ import Testing
 
   private let main = container("main")
 
-  @Test func `is the mean since the newest sample that is five seconds old`() {
+  @Test func `usage is the mean since the newest sample that is at least five seconds old`() {
     #expect(usage((10, [main: 1])) == nil)
     #expect(usage((10, [main: 1]), (10, [main: 2])) == nil)
     let usage = usage((10, [main: 1]), (20, [main: 9]), (26, [main: 9]), (28, [main: 11]))
@@ -40,7 +40,7 @@ import Testing
     #expect(usage?.pods["p"]?.window.lengthText == "8s")
   }
 
-  @Test func `counts a new container from its start, and never below zero`() {
+  @Test func `a new container is measured from its start, and usage is never negative`() {
     func cpu(_ now: [RunningContainer: Int]) -> String? {
       usage((10, [main: 9]), (20, now))?.pods["p"]?.total.cpu.description
     }
@@ -51,7 +51,7 @@ import Testing
     #expect(cpu([:]) == nil)
   }
 
-  @Test func `is read from a hollow pod's annotation`() {
+  @Test func `the usage of a hollow pod is read from its annotation`() {
     let cases: [String: JSONValue] = [
       "cpu=250m,memory=64Mi": ["cpu": "250m", "memory": "64Mi"],
       "memory=1Gi, cpu=2": ["cpu": "2", "memory": "1Gi"],
@@ -60,7 +60,7 @@ import Testing
     for (text, json) in cases { #expect(Usage(annotation: text).json == json, "\(text)") }
   }
 
-  @Test func `is read back as it was written, and damage never traps`() throws {
+  @Test func `usage round-trips through JSON, and corrupt input never causes a crash`() throws {
     let usage = try #require(
       self.usage((10, [main: 1]), (20, [main: 4, Self.container("side"): 1])))
     #expect(NodeUsage(usage.json) == usage)

@@ -18,7 +18,7 @@ import Testing
   }
 
   @Test(arguments: 0..<UInt64(100))
-  func `are exactly those with a written or a used byte`(seed: UInt64) {
+  func `a block set has exactly the blocks that contain a written or used byte`(seed: UInt64) {
     var random = PRNG(seed: seed)
     let size = (1 + random.next() % 300) * Self.block - (seed % 2) * 512
     let ranges = randomRanges(&random, size: size)
@@ -36,7 +36,7 @@ import Testing
     #expect(written.ranges.allSatisfy { $0.upperBound <= size && $0.count <= 64 * Self.block })
   }
 
-  @Test func `come from the kernel's events, unless some were lost`() {
+  @Test func `written blocks are parsed from kernel trace events, unless events were lost`() {
     func bytes(_ line: Substring) -> Range<UInt64>? { BlockWriteTrace.bytes(ofEvent: line) }
     #expect(bytes("block_rq_complete: 7,0 WS () 2048 + 8 [0]") == 1_048_576..<1_052_672)
     #expect(bytes("block_rq_complete: 7,3 WSM () 2 + 2 be,0,3 [0]") == 1024..<2048)

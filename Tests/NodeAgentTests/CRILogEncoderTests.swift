@@ -3,11 +3,11 @@ import Testing
 
 @testable import NodeAgent
 
-@Suite struct `Cutting a log into lines` {
+@Suite struct `Encoding a container log` {
   private let time = WallTime(milliseconds: 0)
   private let stamp = "1970-01-01T00:00:00.000000000Z"
 
-  @Test func `whole lines are written, and a rest without an end stays a part`() {
+  @Test func `complete lines are written in full, and an unterminated rest as a partial line`() {
     var log = CRILogEncoder(.output)
     var output = ByteBuffer()
     log.append("one\ntw", time: time, into: &output)
@@ -20,7 +20,7 @@ import Testing
     #expect(output.bytes.text == expected.joined())
   }
 
-  @Test func `a long line is written in parts however it arrives`() {
+  @Test func `a long line is written in parts regardless of how the input is split`() {
     let line = [UInt8](repeating: UInt8(ascii: "x"), count: 40_000) + [UInt8(ascii: "\n")]
     for chunk in [1, 7, 16_384, 40_001] {
       var log = CRILogEncoder(.errors)

@@ -7,7 +7,7 @@ import Testing
 
 /// A host has only one cgroup version, so both are tested with plain files, using the names and
 /// units of the kernel's admin-guide/cgroup-v1 and cgroup-v2.
-@Suite struct `The counters of a control group` {
+@Suite struct `Cgroup counters` {
   private func counters(
     _ version: CgroupVersion, _ files: [String: String]
   ) throws -> UsageSample.Counters? {
@@ -26,7 +26,7 @@ import Testing
       Cgroup(version: version, directories: [directory], controllerDirectories: directories))
   }
 
-  @Test func `leave out inactive files, in both versions`() throws {
+  @Test func `the working set excludes inactive files, in both cgroup versions`() throws {
     let expected = UsageSample.Counters(cpuTime: .milliseconds(1500), workingSetBytes: 6000)
     let first = [
       "cpuacct.usage": "1500000000\n", "memory.usage_in_bytes": "9000\n",
@@ -42,7 +42,7 @@ import Testing
     #expect(try counters(.v2, [:]) == nil)
   }
 
-  @Test func `tell throttling, kills and the peak, in both versions`() throws {
+  @Test func `throttling, OOM kills and peak memory are read in both cgroup versions`() throws {
     let first = [
       "cpuacct.usage": "7000\n", "cpu.stat": "nr_periods 9\nnr_throttled 4\nthrottled_time 5000\n",
       "memory.usage_in_bytes": "90\n", "memory.max_usage_in_bytes": "95\n",
@@ -66,7 +66,7 @@ import Testing
     }
   }
 
-  @Test func `are those of its session for a process that has no group`() throws {
+  @Test func `a process without a cgroup is measured by its session`() throws {
     let own = try #require(try ProcessStatus.read(pid: Machine.processID))
     let run = RunningProcess(
       attempt: 1, process: ProcessIdentity(pid: own.session, startTicks: 0, boot: ""),

@@ -4,8 +4,8 @@ import Testing
 
 @testable import NodeAgent
 
-@Suite struct `Claims to the host's user ids` {
-  @Test func `no two pods share a range, and each gets its own back after a reboot`() throws {
+@Suite struct `Host user ID allocation` {
+  @Test func `no two pods share a range, and each gets the same range after a reboot`() throws {
     let directory = "/tmp/keelson-claims-\(Machine.randomWord())"
     defer { try? Files.removeTree(directory) }
     func reboot() throws {

@@ -26,7 +26,7 @@ import Testing
     }
   }
 
-  @Test func `from the file put aside to the end of the present one`() throws {
+  @Test func `the reader reads from the rotated file to the end of the current one`() throws {
     try append("1\n2\n", to: path + ".1")
     try append("3\n4\n", to: path)
     #expect(try all(LogFileReader(path: path, tailLines: nil)) == "1\n2\n3\n4\n")
@@ -37,14 +37,14 @@ import Testing
     (0, ""), (1, "4\n"), (2, "3\n4\n"), (3, "2\n3\n4\n"), (4, "1\n2\n3\n4\n"),
     (9, "1\n2\n3\n4\n"),
   ])
-  func `the last lines, also across both files`(lines: Int, text: String) throws {
+  func `tailLines returns the last lines, also across both files`(lines: Int, text: String) throws {
     try append("1\n2\n", to: path + ".1")
     try append("3\n4\n", to: path)
     #expect(try all(LogFileReader(path: path, tailLines: lines)) == text)
     try Files.removeTree(directory)
   }
 
-  @Test func `the last lines of a file longer than one read`() throws {
+  @Test func `tailLines works for a file that is longer than one read`() throws {
     let lines = (1...30_000).map { "line \($0)\n" }
     try append(lines.joined(), to: path)
     for count in [1, 7, 9_000, 29_999, 30_000] {
@@ -54,7 +54,7 @@ import Testing
     try Files.removeTree(directory)
   }
 
-  @Test func `what is written behind it, across the moment of putting aside`() throws {
+  @Test func `the reader returns lines that are appended later, across a rotation`() throws {
     let reader = try LogFileReader(path: path, tailLines: nil)
     #expect(try all(reader) == "")
     try append("1\n", to: path)
@@ -81,7 +81,7 @@ import Testing
     try Files.removeTree(directory)
   }
 
-  @Test func `no lines of a log that is not there`() throws {
+  @Test func `a missing log has no lines`() throws {
     #expect(try all(LogFileReader(path: path, tailLines: 3)) == "")
     try Files.removeTree(directory)
   }

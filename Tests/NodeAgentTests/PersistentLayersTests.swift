@@ -5,7 +5,7 @@ import Testing
 
 @testable import NodeAgent
 
-@Suite final class `Kept writable layers` {
+@Suite final class `Persistent writable layers` {
   private let layers = PersistentLayers(
     node: NodeDirectory("/tmp/keelson-layers-\(Machine.randomWord())"))
 
@@ -32,7 +32,7 @@ import Testing
     _ = try (0..<times).reduce([:]) { counts, _ in try layers.sweep(after: counts) }
   }
 
-  @Test func `pass to the same replica only after their pod has ended`() throws {
+  @Test func `a layer is reused by the same replica only after its pod has terminated`() throws {
     let first = try pod("1")
     let layer = try claim(by: first)
     #expect(try claim(by: first) == layer)
@@ -42,7 +42,9 @@ import Testing
     #expect(try claim(by: pod("4")) == layer)
   }
 
-  @Test func `are removed five minutes after the last pod of their namespace`() throws {
+  @Test func `a layer is removed five minutes after the last pod in its namespace that uses it`()
+    throws
+  {
     let (owner, _) = (try pod("1"), try pod("2", in: "other"))
     let layer = try claim(by: owner)
     try sweep(times: 10)
@@ -54,7 +56,7 @@ import Testing
   }
 
   @Test(arguments: ["memory", "ephemeral-storage", "inodes"])
-  func `are removed with a pod that is evicted to free the disk`(resource: String) throws {
+  func `a layer is removed with a pod that is evicted for disk pressure`(resource: String) throws {
     let owner = try pod("1")
     let (layer, other) = (try claim(by: owner), try claim(by: pod("2")))
     var desiredState = DesiredPodState(generation: 2, containers: [])
@@ -66,7 +68,7 @@ import Testing
     #expect(Files.exists(other))
   }
 
-  @Test func `stay while a pod is unreadable`() throws {
+  @Test func `layers are not removed while a pod's spec is unreadable`() throws {
     let owner = try pod("1")
     let layer = try claim(by: owner)
     try Files.replace(owner.path + "/desired", with: Bytes("damaged"))

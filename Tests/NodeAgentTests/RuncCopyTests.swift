@@ -19,7 +19,7 @@ import Testing
     try Process.spawn(ProcessSpecification(copy.path(of: installed))).wait()
   }
 
-  @Test func `is executed in place of the file, and cannot be changed`() throws {
+  @Test func `the copy is executed instead of the installed file, and cannot be modified`() throws {
     try install(Files.read("/bin/true"))
     copy.refresh { installed }
     let path = try copy.path(of: installed)
@@ -28,7 +28,7 @@ import Testing
     #expect(throws: Errno.notPermitted) { try Files.open(path, .write).write("x") }
   }
 
-  @Test func `gives way to an update at once`() throws {
+  @Test func `an update of the installed runc takes effect immediately`() throws {
     try install(Files.read("/bin/true"))
     copy.refresh { installed }
     try install(Files.read("/bin/false"))
@@ -38,7 +38,7 @@ import Testing
     #expect(try exitOfRun() == .exited(code: 1))
   }
 
-  @Test func `is not made of a script`() throws {
+  @Test func `a script is not copied`() throws {
     try install("#!/bin/sh\nexec \"$0.real\" \"$@\"\n")
     copy.refresh { installed }
     #expect(try copy.path(of: installed) == installed)

@@ -13,13 +13,13 @@ import Testing
       ProcessSpecification("/bin/sh", ["-c", script]), input: large, timeout: timeout)
   }
 
-  @Test func `more than a pipe holds goes in and comes out, up to the bound`() throws {
+  @Test func `input and output larger than a pipe are transferred, up to the size limit`() throws {
     let run = try run("cat")
     #expect(run.hasSucceeded)
     #expect(run.output.count == SubprocessRun.outputBytesMax)
   }
 
-  @Test func `a program that fails without reading tells why`() throws {
+  @Test func `a program that fails without reading its input reports its error`() throws {
     #expect(try run("printf 'one\\ntwo' >&2; exit 1").errorSummary == "one")
     #expect(try run("exit 3").errorSummary == "exit code 3")
   }

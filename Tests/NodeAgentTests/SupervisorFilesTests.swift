@@ -5,9 +5,9 @@ import Testing
 
 @testable import NodeAgent
 
-@Suite struct `What a supervisor reads` {
+@Suite struct `A supervisor's inputs` {
   /// The numbers are those of `kill -l`.
-  @Test func `a stop signal by its name or number`() {
+  @Test func `a stop signal is parsed from its name or number`() {
     let numbers: [(String, Int32?)] = [
       ("", 15), ("SIGQUIT", 3), ("winch", 28), ("9", 9), ("SIGSYS", 31), ("SIGRTMIN+3", 37),
       ("SIGRTMAX-1", 63), ("SIGRTMAX", 64), ("0", nil), ("65", nil), ("SIG", nil),
@@ -16,7 +16,7 @@ import Testing
     for (text, number) in numbers { #expect(Signal(stopSignal: text)?.number == number, "\(text)") }
   }
 
-  @Test func `files that a loss of power tore leave a pod that is only torn down`() throws {
+  @Test func `a pod whose files were torn by a power failure is only torn down`() throws {
     let directory = PodDirectory("/tmp/keelson-torn-\(Machine.randomWord())")
     try directory.create()
     defer { try? Files.removeTree(directory.path) }

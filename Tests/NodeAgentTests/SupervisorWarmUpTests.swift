@@ -2,9 +2,9 @@ import Testing
 
 @testable import NodeAgent
 
-@Suite struct `The rehearsal of a start` {
+@Suite struct `The supervisor warm-up` {
   /// The template ignores a failure of the warm-up, so only this test would detect one.
-  @Test func `comes to its end`() {
+  @Test func `the warm-up completes without an error`() {
     #expect(throws: Never.self) { try SupervisorWarmUp.run() }
   }
 }

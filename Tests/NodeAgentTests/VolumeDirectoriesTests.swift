@@ -44,7 +44,7 @@ import Testing
   }
 
   @Test(arguments: ["old", "new"] as [Bytes])
-  func `a swap that was cut short is mended`(expected: Bytes) throws {
+  func `an interrupted update of projected files is repaired`(expected: Bytes) throws {
     try project(["a": "old"])
     try Files.makeDirectories(path + "/..2/a")
     try Files.makeLink(path + "/..data_tmp", to: "..2")
@@ -54,7 +54,9 @@ import Testing
     #expect(try Files.list(path).count == 3)
   }
 
-  @Test func `a tree deeper than any path is removed, and no link is followed`() throws {
+  @Test func `a tree deeper than the maximum path length is removed without following links`()
+    throws
+  {
     try Files.makeDirectories(path + "/host/kept")
     try Files.makeDirectories(path + "/volumes/v")
     try HostVolume(HostPath(path + "/host", .directory)).ensure(
@@ -68,7 +70,7 @@ import Testing
     #expect(try Files.list(path) == ["host"] && Files.exists(path + "/host/kept"))
   }
 
-  @Test func `OnRootMismatch looks no further than the root`() throws {
+  @Test func `OnRootMismatch checks only the root directory`() throws {
     let file = path + "/host/file"
     try Files.makeDirectories(path + "/host")
     let modes = try [HostPath.GroupChange.onRootMismatch, .onRootMismatch, .always, nil].map {
@@ -82,7 +84,7 @@ import Testing
     #expect(modes == [0o660, 0o600, 0o660, 0o600])
   }
 
-  @Test func `a local volume has one path, however the node's folder is spelled`() throws {
+  @Test func `a local volume has the same path for any form of the node directory's path`() throws {
     let data = path + "/n1/volumes/v/files/data"
     try Files.makeDirectories(data)
     try Files.makeLink(path + "/link", to: "n1")

@@ -4,14 +4,14 @@ import Testing
 
 /// The expected values are what Go's types serialize for an empty object, as `kubectl create
 /// --dry-run=client -o json` shows.
-@Suite struct `Fields that are always written` {
+@Suite struct `Always serialized fields` {
   private func completed(_ object: JSONValue, _ kind: Kind) -> JSONValue {
     var object = object.object ?? JSONObject()
     AlwaysSerializedFields.kubernetes.complete(&object, of: kind)
     return .object(object)
   }
 
-  @Test func `of an empty deployment`() {
+  @Test func `an empty Deployment gets its missing fields`() {
     #expect(
       completed([:], .deployment) == [
         "metadata": [:], "status": [:],
@@ -22,7 +22,7 @@ import Testing
       ])
   }
 
-  @Test func `of a node that says little of itself`() {
+  @Test func `a Node with a partial status gets its missing fields`() {
     let node = completed(["status": ["nodeInfo": ["machineID": "m", "bootID": nil]]], .node)
     #expect(node["spec"] == [:])
     #expect(node["status"]?["daemonEndpoints"] == ["kubeletEndpoint": ["Port": 0]])
@@ -34,7 +34,7 @@ import Testing
       ])
   }
 
-  @Test func `within lists and maps`() {
+  @Test func `objects inside lists and maps get their missing fields`() {
     let pod = completed(
       ["status": ["containerStatuses": [["name": "c", "lastState": ["terminated": [:]]]]]], .pod)
     #expect(
@@ -44,7 +44,7 @@ import Testing
       ])
   }
 
-  @Test func `of an object that has them all are as they were`() {
+  @Test func `an object that has all of the fields is unchanged`() {
     let role: JSONValue = [
       "metadata": ["name": "r", "creationTimestamp": "2024-01-02T03:04:05Z"],
       "rules": [["verbs": ["get"], "resources": ["pods"]]],

@@ -23,7 +23,7 @@ import Testing
       #"{"metadata":{"annotations":{"a":""}}}"#
     ),
   ])
-  func `what says nothing is dropped`(text: String, expected: String) throws {
+  func `empty fields with omitempty are removed`(text: String, expected: String) throws {
     #expect(try dropped(text, .pod) == JSONValue(parsing: Bytes(expected)))
   }
 
@@ -33,16 +33,17 @@ import Testing
     #"{"spec":{"affinity":{"podAntiAffinity":{}}},"status":{"startTime":"2024-01-02T03:04:05Z"}}"#,
     #"{"zz":{"unknown":[]}}"#,
   ])
-  func `what tells empty from absent stays`(text: String) throws {
+  func `fields that distinguish empty from missing are kept`(text: String) throws {
     #expect(try dropped(text, .pod) == JSONValue(parsing: Bytes(text)))
   }
 
-  @Test func `an empty selector of a network policy selects all`() throws {
+  @Test func `an empty selector of a network policy is kept, because it selects everything`() throws
+  {
     let text = #"{"spec":{"podSelector":{},"ingress":[{"from":[{"namespaceSelector":{}}]}]}}"#
     #expect(try dropped(text, .networkPolicy) == JSONValue(parsing: Bytes(text)))
   }
 
-  @Test func `schemas of custom resources keep the defaults that they give`() throws {
+  @Test func `the schemas of custom resources keep their empty defaults`() throws {
     let kind = try #require(Kind.stored(plural: "customresourcedefinitions"))
     let schema = { (inner: String) in
       #"{"spec":{"versions":[{"name":"v1","served":false,"storage":true,"schema":"#

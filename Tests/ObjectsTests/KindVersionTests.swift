@@ -13,7 +13,7 @@ import Testing
   private func object(_ value: JSONValue) -> JSONObject { value.object ?? JSONObject() }
 
   /// https://kubernetes.io/docs/reference/kubernetes-api/cluster-resources/event-v1/
-  @Test func `an event's fields have other names in their own group`() {
+  @Test func `Event fields are renamed in the events API group`() {
     let core = object([
       "apiVersion": "v1", "kind": "Event", "metadata": ["name": "e"],
       "involvedObject": ["name": "p"], "reason": "R", "message": "m", "source": ["component": "c"],
@@ -35,7 +35,7 @@ import Testing
   }
 
   /// https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale-walkthrough/
-  @Test func `an autoscaler of version 1 has its further metrics in annotations`() {
+  @Test func `autoscaling v1 stores the additional metrics in annotations`() {
     let new = object([
       "apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler",
       "metadata": ["name": "h"],
@@ -73,7 +73,7 @@ import Testing
     #"{"type":"External","external":{"metric":{"name":"queue"},"target":{"type":"AverageValue","averageValue":"30"}}}"#,
     #"{"type":"Resource","resource":{"name":"memory","target":{"type":"Utilization","averageUtilization":60}}}"#,
   ])
-  func `every metric comes back`(text: String) throws {
+  func `every metric type survives a round trip through autoscaling v1`(text: String) throws {
     let metric = try JSONValue(parsing: Bytes(text))
     let new = object([
       "apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler", "metadata": [:],
@@ -87,7 +87,7 @@ import Testing
     #expect(KindVersion.stored(old, of: .horizontalPodAutoscaler) == new)
   }
 
-  @Test func `nonsense in annotations is no metric`() {
+  @Test func `invalid annotations are not converted to metrics`() {
     let old = object([
       "apiVersion": "autoscaling/v1", "kind": "HorizontalPodAutoscaler",
       "metadata": [

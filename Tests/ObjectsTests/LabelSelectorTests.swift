@@ -6,7 +6,7 @@ import Testing
 @Suite struct `Label selectors` {
   /// As in meta/v1 LabelSelectorAsSelector: a missing selector selects nothing, and an empty one
   /// everything.
-  @Test func `absent and empty`() throws {
+  @Test func `a missing selector matches nothing, and an empty one matches everything`() throws {
     #expect(try !LabelSelector(json: nil).matches(["a": "b"]))
     #expect(try LabelSelector(json: .null).isNothing)
     let empty = try LabelSelector(json: [:])
@@ -25,7 +25,9 @@ import Testing
     ("a=b,c=d", ["a": "b"], false), ("", [:], true), (" a = b , !c ", ["a": "b"], true),
     ("x.io/a in (,b)", ["x.io/a": ""], true), ("in in (in)", ["in": "in"], true),
   ])
-  func `a text`(text: String, labels: [String: String], matches: Bool) throws {
+  func `a parsed selector matches the expected labels`(
+    text: String, labels: [String: String], matches: Bool
+  ) throws {
     let selector = try LabelSelector(parsing: text)
     #expect(selector.matches(labels) == matches)
     // The printed form parses to the same selector.
@@ -42,16 +44,16 @@ import Testing
     ("a=b c", "found 'c', expected: ',' or 'end of string'"),
     ("a>x", "for 'Gt', 'Lt' operators, the value must be an integer"),
   ])
-  func `a wrong text, in apimachinery's words`(text: String, error: String) {
+  func `an invalid selector fails with apimachinery's error message`(text: String, error: String) {
     #expect(throws: LabelSelectorError.text(error)) { try LabelSelector(parsing: text) }
   }
 
   @Test(arguments: ["a/b/c=d", "-a", "a=-", "a=b/c", "A_/b", "/a", "a=é"])
-  func `a key or value that is none`(text: String) {
+  func `an invalid key or value is rejected`(text: String) {
     #expect(throws: LabelSelectorError.self) { try LabelSelector(parsing: text) }
   }
 
-  @Test func `expressions and labels together`() throws {
+  @Test func `matchExpressions and matchLabels are combined`() throws {
     let selector = try LabelSelector(json: [
       "matchLabels": ["app": "web"],
       "matchExpressions": [
@@ -71,7 +73,7 @@ import Testing
       selector.description == "app=web,!old,tier in (back,front),track notin (canary),zone")
   }
 
-  @Test func `expressions that make no sense`() {
+  @Test func `invalid expressions are rejected`() {
     let wrong: [(JSONValue, LabelSelectorError)] = [
       ("a", .wrongType(path: "")),
       (["matchLabels": ["a": 1]], .wrongType(path: "matchLabels.a")),
@@ -96,7 +98,7 @@ import Testing
     for (json, error) in wrong { #expect(throws: error) { try LabelSelector(json: json) } }
   }
 
-  @Test func `random texts never trap, and print as themselves again`() throws {
+  @Test func `random input never traps, and valid selectors survive a round trip`() throws {
     var random = PRNG(seed: 3)
     let pieces = ["a", "b", "=", "==", "!=", "!", "in", "notin", "(", ")", ",", " ", "<", "1", "/"]
     var read = 0

@@ -2,10 +2,10 @@ import JSON
 import Objects
 import Testing
 
-@Suite struct `What a pod names` {
+@Suite struct `PodReferences` {
   /// Covers every kind of reference that Kubernetes' VisitPodSecretNames and VisitPodConfigmapNames
   /// handle.
-  @Test func `is found in its containers, its volumes and beside them`() throws {
+  @Test func `references are found in a pod's containers, volumes and other spec fields`() throws {
     let pod: JSONValue = [
       "metadata": ["name": "p"],
       "spec": [

@@ -23,7 +23,7 @@ import Testing
   }
 
   @Test(arguments: recorded)
-  func `what kubectl sends is what it says`(name: String) throws {
+  func `a protobuf body from kubectl decodes to the JSON that kubectl prints`(name: String) throws {
     let sent = try ProtobufObject.decode(try Self.bytes("\(name).bin"))
     let printed = try #require(try JSONValue(parsing: try Self.bytes("\(name).json")).object)
     #expect(Self.normalized(.object(sent)) == Self.normalized(.object(printed)))
@@ -36,7 +36,7 @@ import Testing
     return .object(object)
   }
 
-  @Test func `a job's body`() throws {
+  @Test func `a Job body is decoded`() throws {
     let job = JSONValue.object(try ProtobufObject.decode(try Self.bytes("job.bin")))
     #expect(job["kind"] == "Job" && job["apiVersion"] == "batch/v1")
     let spec = job["spec"]?["template"]?["spec"]
@@ -45,14 +45,14 @@ import Testing
     #expect(spec?["restartPolicy"] == "Never")
   }
 
-  @Test func `a cron job's body`() throws {
+  @Test func `a CronJob body is decoded`() throws {
     let job = JSONValue.object(try ProtobufObject.decode(try Self.bytes("cronjob.bin")))
     #expect(job["kind"] == "CronJob" && job["spec"]?["schedule"] == "*/5 * * * *")
     let pod = job["spec"]?["jobTemplate"]?["spec"]?["template"]?["spec"]
     #expect(pod?["restartPolicy"] == "OnFailure" && pod?["containers"]?[0]?["command"] == ["true"])
   }
 
-  @Test func `a token request's body`() throws {
+  @Test func `a TokenRequest body is decoded`() throws {
     let request = JSONValue.object(try ProtobufObject.decode(try Self.bytes("token.bin")))
     #expect(request["kind"] == "TokenRequest")
     #expect(request["spec"]?["audiences"] == ["a"])
@@ -60,7 +60,7 @@ import Testing
     #expect(request["spec"]?["boundObjectRef"]?["uid"] == "u")
   }
 
-  @Test func `access reviews' bodies`() throws {
+  @Test func `access review bodies are decoded`() throws {
     let review = JSONValue.object(try ProtobufObject.decode(try Self.bytes("access.bin")))
     #expect(review["kind"] == "SelfSubjectAccessReview")
     #expect(review["spec"]?["resourceAttributes"]?["subresource"] == "log")
@@ -69,12 +69,12 @@ import Testing
   }
 
   @Test(arguments: recorded + ["access", "cronjob", "job", "rules", "token"])
-  func `an object written again is the same`(name: String) throws {
+  func `an object survives an encode and decode round trip`(name: String) throws {
     let object = try ProtobufObject.decode(try Self.bytes("\(name).bin"))
     #expect(try ProtobufObject.decode(try ProtobufObject.encode(object)) == object)
   }
 
-  @Test func `every special form survives`() throws {
+  @Test func `every special form survives a round trip`() throws {
     let text = """
       {"kind":"Pod","apiVersion":"v1","metadata":{"name":"a","labels":{"x":"y"},
        "creationTimestamp":"2026-11-22T01:02:03Z","managedFields":[{"manager":"m",
@@ -92,7 +92,7 @@ import Testing
     #expect(again["metadata"] == pod["metadata"])
   }
 
-  @Test func `a lease's micro time and an event without time`() throws {
+  @Test func `a Lease's MicroTime and an Event without a time survive a round trip`() throws {
     let text = """
       {"kind":"Lease","apiVersion":"coordination.k8s.io/v1","metadata":{"name":"l"},
        "spec":{"renewTime":"2026-11-22T01:02:03.000456Z"}}
@@ -103,7 +103,7 @@ import Testing
     #expect(again["metadata"]?["creationTimestamp"] == .null)
   }
 
-  @Test func `a recursive schema has an end`() throws {
+  @Test func `a recursive schema is converted without endless recursion`() throws {
     let text = """
       {"kind":"CustomResourceDefinition","apiVersion":"apiextensions.k8s.io/v1",
        "metadata":{"name":"c"},"spec":{"group":"g","scope":"Namespaced","names":{"plural":"cs",
@@ -122,7 +122,7 @@ import Testing
   }
 
   @Test(arguments: ["", "k8s", "{}", "k8s\0", "k8s\u{0}\n\u{1}"])
-  func `what is no object is refused`(text: String) {
+  func `input that is not an object is rejected`(text: String) {
     #expect(throws: ProtobufObjectError.self) { try ProtobufObject.decode(Bytes(text)) }
   }
 
@@ -149,7 +149,7 @@ import Testing
   }
 
   /// Two bytes expand to a container with two dozen fields.
-  @Test func `a body that would grow without end is refused`() throws {
+  @Test func `a body that expands to too many values is rejected`() throws {
     var spec = ByteBuffer()
     for _ in 0..<1_000_000 { spec.write(bytes: Bytes(), field: 2) }
     var pod = ByteBuffer()
@@ -158,7 +158,7 @@ import Testing
     #expect(throws: ProtobufObjectError.tooManyValues) { try ProtobufObject.decode(body) }
   }
 
-  @Test func `messages in each other without end are refused`() throws {
+  @Test func `an object that is nested too deeply is not encoded`() throws {
     var schema: JSONValue = ["type": "object"]
     for _ in 0..<300 { schema = ["type": "object", "properties": ["a": schema]] }
     let definition: JSONValue = [
@@ -171,7 +171,7 @@ import Testing
     #expect(throws: ProtobufObjectError.tooDeep) { try ProtobufObject.encode(object) }
   }
 
-  @Test func `a body of messages in each other without end is refused`() throws {
+  @Test func `a body that is nested too deeply is not decoded`() throws {
     // JSONSchemaProps.not, field 28, holds another one (apiextensions/v1 generated.proto).
     var schema = Bytes()
     for _ in 0..<300 {

@@ -18,7 +18,7 @@ import Testing
     ("99999999999999999999Ki", "9223372036854775807"), ("1e+3", "1e3"), ("000012", "12"),
     ("1e-99", "1e-9"),
   ])
-  func `the canonical form`(text: String, canonical: String) {
+  func `a quantity is printed in canonical form`(text: String, canonical: String) {
     #expect(Quantity(text)?.description == canonical)
   }
 
@@ -27,11 +27,11 @@ import Testing
     ".5i", "1i", "-3.01i", "-3.01e-", "1e", "1e1.5", "1KI", "1K", "--1", "+-1", "1e99",
     "999999999999999999999999999999999999999999",
   ])
-  func `a text that is none`(text: String) {
+  func `an invalid quantity is rejected`(text: String) {
     #expect(Quantity(text) == nil)
   }
 
-  @Test func `whole and milli values round away from zero`() {
+  @Test func `unit and milli values round away from zero`() {
     #expect(Quantity("1.0001")?.value == 2)
     #expect(Quantity("1.0001")?.milliValue == 1001)
     #expect(Quantity("-1.0001")?.value == -2)
@@ -44,7 +44,7 @@ import Testing
     #expect(Quantity("1.5")?.roundedToMilli.description == "1500m")
   }
 
-  @Test func `sums keep the left format and tell when they do not fit`() throws {
+  @Test func `sums keep the left operand's format, and return nil on overflow`() throws {
     let gibibyte = try #require(Quantity("1Gi"))
     #expect(gibibyte.adding(gibibyte)?.description == "2Gi")
     #expect(Quantity.zero.adding(gibibyte)?.description == "1Gi")
@@ -56,7 +56,7 @@ import Testing
     #expect(Quantity("1025Mi").map { $0 > gibibyte } == true)
   }
 
-  @Test func `read from JSON`() {
+  @Test func `a quantity is parsed from a JSON string or number`() {
     #expect(Quantity(json: 2)?.description == "2")
     #expect(Quantity(json: .string("2k"))?.description == "2k")
     #expect(Quantity(json: .bool(true)) == nil)
@@ -65,7 +65,7 @@ import Testing
   }
 
   /// Compares random input with integer arithmetic on the same digits.
-  @Test func `decimal values against whole numbers`() throws {
+  @Test func `decimal quantities match integer arithmetic`() throws {
     var random = PRNG(seed: 7)
     let suffixes = ["n": -9, "u": -6, "m": -3, "": 0, "k": 3, "M": 6, "G": 9]
     for _ in 0..<2_000 {
@@ -91,7 +91,7 @@ import Testing
     }
   }
 
-  @Test func `random texts never trap, and print as themselves again`() {
+  @Test func `random input never traps, and valid quantities survive a round trip`() {
     var random = PRNG(seed: 11)
     let alphabet = Array("0123456789.+-eEinumkKMGTP ")
     var read = 0
@@ -105,23 +105,25 @@ import Testing
   }
 }
 
-@Suite struct `Numbers or texts` {
+@Suite struct `IntOrString` {
   /// intstr.GetScaledValueFromIntOrPercent, and the examples of maxSurge and maxUnavailable.
   @Test(arguments: [
     ("25%", 10, 3, 2), ("25%", 4, 1, 1), ("25%", 1, 1, 0), ("0%", 9, 0, 0), ("100%", 7, 7, 7),
     ("150%", 3, 5, 4), ("30%", 10, 3, 3), ("1%", 1000, 10, 10), ("-10%", 15, -1, -2),
   ])
-  func `a percentage`(text: String, total: Int64, up: Int64, down: Int64) {
+  func `a percentage is scaled and rounded up or down`(
+    text: String, total: Int64, up: Int64, down: Int64
+  ) {
     #expect(IntOrString.string(text).scaled(of: total, rounding: .up) == up)
     #expect(IntOrString.string(text).scaled(of: total, rounding: .down) == down)
   }
 
   @Test(arguments: ["", "%", "a%", "25", "2.5%", "9223372036854775807%", "http"])
-  func `a text that is none`(text: String) {
+  func `an invalid percentage is not scaled`(text: String) {
     #expect(IntOrString.string(text).scaled(of: 3, rounding: .up) == nil)
   }
 
-  @Test func `read from JSON and written again`() {
+  @Test func `a value is parsed from JSON and encoded again`() {
     #expect(IntOrString(json: 5) == .int(5))
     #expect(IntOrString(json: "http") == .string("http"))
     #expect(IntOrString(json: 2_147_483_648) == nil)

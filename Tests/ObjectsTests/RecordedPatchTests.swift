@@ -6,10 +6,10 @@ import Testing
 
 /// Compares with the results of kubectl 1.32.4 for random patches, recorded by
 /// Fixtures/patches/record.py.
-@Suite struct `Patches beside kubectl` {
+@Suite struct `Patches compared with kubectl` {
   private let type = Schema.kubernetes.type(of: .deployment)
 
-  @Test func `strategic merge patches give what kubectl patch gives`() throws {
+  @Test func `strategic merge patches produce the same result as kubectl patch`() throws {
     let cases = try recorded("strategic-merge.json")
     #expect(cases.count >= 100)
     for (index, row) in cases.enumerated() {
@@ -29,7 +29,7 @@ import Testing
   /// The patches may differ: Keelson's omits deletions of missing fields and order directives that
   /// change nothing. The resulting object is the same, except for the order of finalizers: Keelson
   /// always uses the manifest's order, and kubectl only if an element is added or removed.
-  @Test func `apply's patch does what kubectl apply's does`() throws {
+  @Test func `a three-way merge patch has the same effect as the patch of kubectl apply`() throws {
     let cases = try recorded("apply.json")
     #expect(cases.count >= 100)
     for (index, row) in cases.enumerated() {

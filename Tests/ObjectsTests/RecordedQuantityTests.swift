@@ -6,11 +6,11 @@ import Testing
 
 /// Compares with how kubectl 1.32.4 printed random quantities, recorded by
 /// Fixtures/quantities/record.py.
-@Suite struct `Quantities beside kubectl` {
+@Suite struct `Quantities compared with kubectl` {
   /// kubectl prints some input unchanged, instead of in canonical form. It treats input without a
   /// number, such as "+" or "-E8", as zero, which Keelson rejects. It also drops the suffix for
   /// 10^21 and more ("1000E" becomes "1"), which Keelson keeps.
-  @Test func `canonical forms and refusals`() throws {
+  @Test func `canonical forms and rejections match kubectl`() throws {
     let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
       .deletingLastPathComponent()
     let data = try Data(contentsOf: root.appending(path: "Fixtures/quantities/kubectl.json"))

@@ -82,7 +82,9 @@ import Testing
       #"unknown field "spec.containers[0].zz""#
     ),
   ])
-  func `in Kubernetes' words`(type: String, text: String, path: String, message: String) throws {
+  func `a decoding error has the same message as in Kubernetes`(
+    type: String, text: String, path: String, message: String
+  ) throws {
     let problems = try problems(text, type, requiresFields: false)
     #expect(problems.map(\.path) == [path])
     #expect(problems.map(\.kubernetesText) == [message])
@@ -115,12 +117,14 @@ import Testing
       "metadata.zz: expected no such field, found an unknown field"
     ),
   ])
-  func `in plain words`(text: String, message: String) throws {
+  func `a problem's description states the expected and the actual value`(
+    text: String, message: String
+  ) throws {
     let problems = try problems(text, "apps.v1.Deployment", requiresFields: false)
     #expect(problems.map(\.description) == [message])
   }
 
-  @Test func `fields that must be there`() throws {
+  @Test func `missing required fields are reported`() throws {
     #expect(
       try problems(#"{"spec":{"template":{"spec":{}}}}"#, "apps.v1.Deployment").map(
         \.kubernetesText)
@@ -132,7 +136,7 @@ import Testing
         == ["spec.selector", "spec.template"])
   }
 
-  @Test func `nulls, free values and what fits`() throws {
+  @Test func `nulls, untyped values and valid values cause no problems`() throws {
     #expect(
       try problems(
         #"{"spec":{"replicas":null,"paused":null,"template":{"spec":{"containers":[null]}}}}"#,
@@ -166,7 +170,7 @@ import Testing
     ("A==", 1), ("AA=", 3), ("AA==", nil), ("AAA=", nil), ("AAAA", nil), ("AAAAAA=", 7),
     ("YWJjZA=====", 8), ("A!\n", 1), ("A=\n", 1),
   ])
-  func `base 64`(text: String, offset: Int?) throws {
+  func `invalid Base64 is reported at the same offset as in Go`(text: String, offset: Int?) throws {
     let type = try #require(schema.type("core.v1.Secret"))
     let problems = SchemaCheck.problems(
       in: try #require(JSONValue.object(["data": ["a": .string(text)]])), type: type)
@@ -183,7 +187,7 @@ import Testing
     ("2026-01-01 00:00:00Z", #"cannot parse " 00:00:00Z" as "T""#),
     ("2026-01-01T00:00:00Zx", #"extra text: "x""#),
   ])
-  func `times`(text: String, message: String?) throws {
+  func `timestamps are validated as in Go`(text: String, message: String?) throws {
     let type = try #require(schema.type("meta.v1.ObjectMeta"))
     let problems = SchemaCheck.problems(
       in: try #require(JSONValue.object(["creationTimestamp": .string(text)])), type: type)
@@ -191,7 +195,7 @@ import Testing
     #expect(problems.map(\.kubernetesText).first?.hasSuffix(message) == true, "\(problems)")
   }
 
-  @Test func `problems are bounded`() throws {
+  @Test func `the number of reported problems is limited`() throws {
     var object = JSONObject()
     for number in 0..<1_000 { object["x\(number)"] = 1 }
     let type = try #require(schema.type("core.v1.Pod"))
@@ -205,7 +209,7 @@ import Testing
   // MARK: - Random values
 
   /// A generated value matches its type. An additional field is reported, and is pruned.
-  @Test func `made values fit, of every type`() throws {
+  @Test func `generated values of every type are valid`() throws {
     var generator = SchemaValueGenerator(schema: schema, random: PRNG(seed: 21))
     for type in schema.types where type.form == .fields {
       let object = generator.object(type, depth: 5)
@@ -221,7 +225,7 @@ import Testing
     }
   }
 
-  @Test func `mutated values never trap, of every type`() throws {
+  @Test func `mutated values of every type never trap`() throws {
     var generator = SchemaValueGenerator(schema: schema, random: PRNG(seed: 22))
     var wrong = 0
     for _ in 0..<4 {

@@ -19,7 +19,7 @@ import Testing
     return found.values.sorted { $0.name < $1.name }
   }()
 
-  @Test func `everything of the kinds that are alive is described`() {
+  @Test func `every type and field of the commonly used kinds has a description`() {
     #expect(Self.types.count > 180)
     for type in Self.types {
       #expect(SchemaDescriptions.kubernetes.type(type.name) != nil, "\(type.name)")
@@ -30,7 +30,7 @@ import Testing
     }
   }
 
-  @Test func `a field's own sentence, that of its name, or none`() {
+  @Test func `a field has its own description, the default one for its name, or none`() {
     let descriptions = SchemaDescriptions.kubernetes
     #expect(
       descriptions.field("strategy", of: "apps.v1.DeploymentSpec")

@@ -17,7 +17,7 @@ import Testing
     }
   }
 
-  @Test func `each description is the only one of an existing type or field`() {
+  @Test func `each description belongs to an existing type or field and is unique`() {
     var undescribed: Set = ["*"]
     for type in schema.types {
       undescribed.insert(type.name)

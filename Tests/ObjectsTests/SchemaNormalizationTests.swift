@@ -5,14 +5,14 @@ import Testing
 
 /// encoding/base64 skips line breaks. meta/v1 Time is stored in UTC and whole seconds, and
 /// MicroTime with six digits.
-@Suite struct `What a typed decoder makes of a text` {
+@Suite struct `Normalization by typed decoding` {
   private func decoded(_ kind: String, _ text: String) throws -> String {
     let type = try #require(Schema.kubernetes.type(apiVersion: "v1", kind: kind))
     let object = try #require(try JSONValue(parsing: Bytes(text)).object)
     return JSONValue.object(type.decoded(object)).text()
   }
 
-  @Test func `bytes lose their line breaks`() throws {
+  @Test func `line breaks are removed from Base64 values`() throws {
     #expect(
       try decoded("Secret", #"{"data":{"a":"aGVs\nbG8=\n","b":"aGk="},"type":"x\ny"}"#)
         == #"{"data":{"a":"aGVsbG8=","b":"aGk="},"type":"x\ny"}"#)
@@ -21,7 +21,7 @@ import Testing
         == #"{"binaryData":{"a":"aGVsbG8="},"data":{"a":"aGVs\nbG8="}}"#)
   }
 
-  @Test func `times are in UTC`() throws {
+  @Test func `times are converted to UTC`() throws {
     #expect(
       try decoded(
         "Event",

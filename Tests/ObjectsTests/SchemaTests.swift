@@ -6,14 +6,14 @@ import Testing
 @Suite struct `The schema` {
   let schema = Schema.kubernetes
 
-  @Test func `every type is read`() {
+  @Test func `every type is parsed`() {
     #expect(schema.types.count == 664)
     #expect(schema.types.reduce(0) { $0 + $1.fields.count } == 2776)
     #expect(schema.type("core.v1.Nothing") == nil)
     #expect(schema.types.allSatisfy { $0.form == .fields || $0.fields.isEmpty })
   }
 
-  @Test func `every type that a field names is there`() {
+  @Test func `every type that a field references exists`() {
     for type in schema.types {
       for field in type.fields {
         if let name = field.type.typeName { #expect(schema.type(name) != nil, "\(name)") }
@@ -21,7 +21,7 @@ import Testing
     }
   }
 
-  @Test func `a container's fields`() throws {
+  @Test func `the fields of Container have the expected attributes`() throws {
     let container = try #require(schema.type("core.v1.Container"))
     #expect(container.shortName == "Container")
     let name = try #require(container.field("name"))
@@ -40,7 +40,7 @@ import Testing
     #expect(container.field("nam") == nil && container.field("namee") == nil)
   }
 
-  @Test func `strategies, formats and special forms`() throws {
+  @Test func `patch strategies, formats and special forms are parsed`() throws {
     let pod = try #require(schema.type("core.v1.PodSpec"))
     let volumes = try #require(pod.field("volumes"))
     #expect(volumes.patch.merges && volumes.patch.retainsKeys && volumes.mergeKey == "name")
@@ -62,7 +62,7 @@ import Testing
         .contains("client auth") == true)
   }
 
-  @Test func `types by kind`() {
+  @Test func `types are found by kind`() {
     for kind in Kind.all { #expect(schema.type(of: kind)?.shortName == kind.name) }
     #expect(schema.type(apiVersion: "apps/v1", kind: "Deployment")?.name == "apps.v1.Deployment")
     #expect(schema.type(apiVersion: "apps/v2", kind: "Deployment") == nil)
@@ -71,7 +71,7 @@ import Testing
 }
 
 @Suite struct `Resources` {
-  @Test func `the kinds that are kept`() {
+  @Test func `the stored kinds are sorted and have schema types`() {
     let named: [Kind] = [.deployment, .event, .lease, .namespace, .node, .pod, .replicaSet]
     #expect(named.allSatisfy(Kind.all.contains) && Kind.all == Kind.all.sorted())
     #expect(Kind.all.allSatisfy { Schema.kubernetes.type(of: $0)?.form == .fields })
@@ -94,18 +94,20 @@ import Testing
     ("rs", "apps/v1", "ReplicaSet"), ("hpa", "autoscaling/v2", "HorizontalPodAutoscaler"),
     ("netpol", "networking.k8s.io/v1", "NetworkPolicy"), ("NS", "v1", "Namespace"),
   ])
-  func `named by a user`(text: String, apiVersion: String, kind: String) {
+  func `a resource is found by each name that a user can type`(
+    text: String, apiVersion: String, kind: String
+  ) {
     let resource = ResourceTable.kubernetes.resource(named: text)
     #expect(resource?.kind.apiVersion == apiVersion)
     #expect(resource?.kind.name == kind)
   }
 
   @Test(arguments: ["", ".", "widgets", "pods.apps", "deployments.v2.apps", "deployments.v1."])
-  func `named wrongly`(text: String) {
+  func `an invalid name matches no resource`(text: String) {
     #expect(ResourceTable.kubernetes.resource(named: text) == nil)
   }
 
-  @Test func `rows in full`() throws {
+  @Test func `resource table rows have all their attributes`() throws {
     let table = ResourceTable.kubernetes
     #expect(table.resources.count == 68)
     let pods = try #require(table.resource(apiVersion: "v1", kind: "Pod"))

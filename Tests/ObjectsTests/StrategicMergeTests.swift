@@ -66,7 +66,7 @@ import Testing
       "what the schema does not know", "core.v1.PodSpec", #"{"x":{"a":1},"y":[1,2]}"#,
       #"{"x":{"b":2},"y":[3]}"#, #"{"x":{"a":1,"b":2},"y":[3]}"#),
   ])
-  func `merge`(_ merge: Merge) throws {
+  func `a patch produces the expected object`(_ merge: Merge) throws {
     let type = try #require(Schema.kubernetes.type(merge.type))
     let result = try StrategicMerge.apply(
       try object(merge.patch), to: try object(merge.target), type: type)
@@ -97,7 +97,9 @@ import Testing
       "invalid patch format of setElementOrder list"
     ),
   ])
-  func `a patch that makes no sense`(patch: String, text: String) throws {
+  func `an invalid patch fails with the Kubernetes error message`(patch: String, text: String)
+    throws
+  {
     let type = Schema.kubernetes.type("core.v1.PodSpec")
     let target = try object(#"{"containers":[{"name":"c"}]}"#)
     do {
@@ -129,7 +131,9 @@ import Testing
   private let pod = Schema.kubernetes.type("core.v1.PodSpec")
   private let deployment = Schema.kubernetes.type("apps.v1.DeploymentSpec")
 
-  @Test func `what was applied before and is gone is removed, what others set stays`() throws {
+  @Test func `fields removed from the manifest are deleted, and fields set by others are kept`()
+    throws
+  {
     let patch = ThreeWayMerge.patch(
       original: try object(#"{"nodeSelector":{"a":"1","b":"2"},"hostNetwork":true}"#),
       modified: try object(#"{"nodeSelector":{"a":"3"}}"#),
@@ -140,7 +144,7 @@ import Testing
       patch == (try object(#"{"nodeSelector":{"a":"3","b":null},"hostNetwork":null}"#)))
   }
 
-  @Test func `lists differ by their keys`() throws {
+  @Test func `lists are compared by their merge keys`() throws {
     let patch = ThreeWayMerge.patch(
       original: try object(#"{"containers":[{"name":"a","image":"1"},{"name":"b"}]}"#),
       modified: try object(#"{"containers":[{"name":"a","image":"2"},{"name":"c"}]}"#),
@@ -156,7 +160,7 @@ import Testing
           """#)))
   }
 
-  @Test func `a union's other member goes`() throws {
+  @Test func `the previous member of a union is removed`() throws {
     let patch = ThreeWayMerge.patch(
       original: try object(#"{"strategy":{"type":"RollingUpdate"}}"#),
       modified: try object(#"{"strategy":{"type":"Recreate"}}"#),
@@ -167,7 +171,7 @@ import Testing
       patch == (try object(#"{"strategy":{"type":"Recreate","$retainKeys":["type"]}}"#)))
   }
 
-  @Test func `nothing to change`() throws {
+  @Test func `an unchanged manifest produces an empty patch`() throws {
     let manifest = try object(
       #"{"containers":[{"name":"a","ports":[{"containerPort":80}]}],"volumes":[{"name":"v"}]}"#)
     let current = try object(
@@ -183,7 +187,7 @@ import Testing
   }
 
   /// The same port for TCP and UDP, which the merge key alone does not distinguish.
-  @Test func `elements that share a key`() throws {
+  @Test func `lists with duplicate merge keys are patched correctly`() throws {
     let container = Schema.kubernetes.type("core.v1.Container")
     let manifest = try object(
       #"{"ports":[{"containerPort":53,"protocol":"UDP"},{"containerPort":53,"protocol":"TCP"}]}"#)
@@ -197,7 +201,7 @@ import Testing
     #expect(try StrategicMerge.apply(patch, to: current, type: container) == manifest)
   }
 
-  @Test func `the manifest's order is wanted, whatever others put between`() throws {
+  @Test func `the patch restores the manifest's element order`() throws {
     let manifest = try object(#"{"containers":[{"name":"a"},{"name":"b"}]}"#)
     let reversed = try object(#"{"containers":[{"name":"b"},{"name":"a"}]}"#)
     let patch = ThreeWayMerge.patch(

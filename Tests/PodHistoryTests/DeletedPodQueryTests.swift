@@ -4,7 +4,7 @@ import JSON
 import PodHistory
 import Testing
 
-@Suite struct `A query for pods that are gone` {
+@Suite struct `A query for deleted pods` {
   private func query(_ parameters: [String: String]) throws -> DeletedPodQuery {
     try DeletedPodQuery(namespace: "shop", name: "") { parameters[$0] }
   }
@@ -20,7 +20,9 @@ import Testing
     (["owner": "Deployment/we"], false), (["labelSelector": "app in (web, db),!canary"], true),
     (["labelSelector": "app=db"], false), (["uid": "other"], false),
   ])
-  func `selects alike on the server and the agent`(parameters: [String: String], matches: Bool)
+  func `a query matches the same pods on the server and on the agent`(
+    parameters: [String: String], matches: Bool
+  )
     throws
   {
     var original = try query(parameters)
@@ -31,11 +33,12 @@ import Testing
   }
 
   @Test(arguments: [["limit": "0"], ["limit": "5001"], ["owner": "web"], ["labelSelector": "a b"]])
-  func `refuses a bad parameter`(parameters: [String: String]) {
+  func `an invalid parameter is rejected`(parameters: [String: String]) {
     #expect(throws: DeletedPodQuery.ParameterError.self) { try query(parameters) }
   }
 
-  @Test func `joins the newest pods, and names the silent nodes`() throws {
+  @Test func `the merged list has the newest pods and names the nodes that did not respond`() throws
+  {
     let responses: [(String, Bytes?)] = [
       ("n1", agentResponse(pod("c", at: 3), pod("a", at: 1))),
       ("n2", agentResponse(pod("b", at: 2))),
@@ -46,7 +49,9 @@ import Testing
     #expect(list.isTruncated && list.unreachableNodes == ["n3", "n4"])
   }
 
-  @Test func `drops what an agent tells of an earlier or an unknown namespace`() throws {
+  @Test func `pods from an earlier or unknown namespace are dropped from an agent's response`()
+    throws
+  {
     var original = try query([:])
     original.namespaceUID = "second"
     var unknown = pod()

@@ -3,12 +3,12 @@ import Testing
 
 @testable import PodHistory
 
-@Suite struct `The retention of pods that are gone` {
+@Suite struct `The retention of deleted pods` {
   private func file(in namespace: String, at seconds: Int64) throws -> DeletedPodFileName {
     try #require(DeletedPodFileName(of: pod(in: namespace, at: seconds)))
   }
 
-  @Test func `lasts exactly a day`() throws {
+  @Test func `a deleted pod is retained for exactly one day`() throws {
     var retention = DeletedPodRetention()
     let files = try [file(in: "a", at: 0), file(in: "a", at: 5)]
     for file in files { #expect(retention.add(file, bytes: 1).isEmpty) }
@@ -18,7 +18,9 @@ import Testing
   }
 
   @Test(arguments: 1...5 as ClosedRange<UInt64>)
-  func `stays within its room, at the cost of the namespaces that flood it`(seed: UInt64) throws {
+  func `the size limit is enforced by evicting from the namespaces that use the most`(seed: UInt64)
+    throws
+  {
     let capacity = 100 * DeletedPodRetention.fileBytesMin
     var retention = DeletedPodRetention(bytesMax: capacity)
     var random = PRNG(seed: seed)
@@ -37,7 +39,7 @@ import Testing
     #expect(retained.keys.contains { $0.namespace == "quiet" })
   }
 
-  @Test func `has no file for a namespace that is a path`() {
+  @Test func `a namespace that contains a path gets no file name`() {
     #expect(DeletedPodFileName(of: pod(in: "../up")) == nil)
   }
 }

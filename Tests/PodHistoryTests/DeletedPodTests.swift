@@ -4,22 +4,22 @@ import Testing
 
 @testable import PodHistory
 
-@Suite struct `A pod that is gone` {
-  @Test func `comes back from its file, and without logs from the first line`() throws {
+@Suite struct `DeletedPod` {
+  @Test func `a pod is read back from its file, and its summary from the first line`() throws {
     #expect(DeletedPod(fullRecordIn: pod().file) == pod())
     let summary = try #require(DeletedPod(summaryIn: pod().file))
     #expect(summary.containers[0].attempts[0].exitCode == 137)
     #expect(summary.containers[0].attempts[0].log.isEmpty && summary.events.isEmpty)
   }
 
-  @Test func `is not read from a file that is cut short`() {
+  @Test func `a truncated file is rejected`() {
     let file = pod().file
     for length in 0..<file.count - 1 {
       #expect(DeletedPod(fullRecordIn: file.prefix(length)) == nil)
     }
   }
 
-  @Test func `can be written again whatever a damaged file gave`() {
+  @Test func `a pod that is read from a corrupt file can be written again`() {
     var random = PRNG(seed: 21)
     let file = pod().file.array
     for _ in 0..<500 {
@@ -35,19 +35,19 @@ import Testing
     ("Job/report-29999990", "CronJob/report"), ("Job/report-20270115", "Job/report-20270115"),
     ("StatefulSet/db", "StatefulSet/db"), ("", ""),
   ])
-  func `names the workload behind its controller`(owner: String, workload: String) {
+  func `the workload is derived from the pod's controller`(owner: String, workload: String) {
     var pod = pod()
     pod.owner = owner
     #expect(pod.workload == workload)
   }
 
-  @Test func `takes only the stored events that it lacks`() {
+  @Test func `only the stored events that the pod lacks are added`() {
     var pod = pod()
     pod.add([event("BackOff", "again"), event("Scheduled", at: -9)])
     #expect(pod.events.map(\.reason) == ["Scheduled", "BackOff"])
   }
 
-  @Test func `keeps the whole lines that fit, or the end of one long line`() {
+  @Test func `a log tail keeps the complete lines that fit, or the end of one long line`() {
     let eightBytesEach = 32 << 10
     #expect(LogTail.text(of: "one\ntwo\nsix\n", logCount: eightBytesEach) == "two\nsix\n")
     #expect(LogTail.text(of: "one\ntwo\nfour\n", logCount: eightBytesEach) == "four\n")
@@ -55,8 +55,8 @@ import Testing
   }
 }
 
-@Suite struct `A pod's history` {
-  @Test func `counts repeats, and keeps a rare event through a flood`() {
+@Suite struct `PodHistory` {
+  @Test func `repeated events are counted, and a rare event survives a flood`() {
     var history = PodHistory()
     for _ in 1...3 { history.add(event("Pulled")) }
     for number in 1...200 { history.add(event("Unhealthy", "\(number)")) }
@@ -66,7 +66,7 @@ import Testing
     #expect(PodHistory(file: history.file) == history)
   }
 
-  @Test func `raises each peak by itself`() {
+  @Test func `the CPU and memory peaks are updated independently`() {
     var history = PodHistory()
     history.add(Usage(cpuNanocores: 9, memoryBytes: 1), of: "main")
     history.add(Usage(cpuNanocores: 2, memoryBytes: 7), of: "main")

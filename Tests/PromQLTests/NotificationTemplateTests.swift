@@ -24,18 +24,18 @@ import Testing
     ("1/2/06 3:4:5.000 PM -07:00", "3/5/24 12:7:9.042 AM +00:00"),
     ("2 January, 03pm", "5 March, 12am"),
   ])
-  func `formats times as Go does`(layout: String, expected: String) throws {
+  func `a template formats times as Go does`(layout: String, expected: String) throws {
     for call in [".StartsAt.UTC.Format \"\(layout)\"", ".StartsAt | date \"\(layout)\""] {
       #expect(try expand("{{ range .Alerts }}{{ \(call) }}{{ end }}") == expected)
     }
   }
 
   @Test(arguments: [".GroupLabels.Names", #"(stringSlice "alertname" "other")"#])
-  func `removes labels`(names: String) throws {
+  func `Remove drops the given labels`(names: String) throws {
     #expect(try expand("{{ (.CommonLabels.Remove \(names)).Names }}") == "[disk]")
   }
 
-  @Test func `does not put HTML entities into a URL`() throws {
+  @Test func `urlquery does not put HTML entities into a URL`() throws {
     #expect(
       try expand("{{ .CommonLabels.disk }} {{ urlquery .CommonLabels.disk }}") == "a&amp;b a%26b")
   }

@@ -16,16 +16,16 @@ import Testing
       .flatMap(\.samples).map(\.value)
   }
 
-  @Test func `may be written as for Prometheus 3`() throws {
+  @Test func `a query may use Prometheus 3 syntax`() throws {
     #expect(try values(#"sum by ("c.d") (rate({"a.b", "c.d"="e"}[90] offset 5)) * 1m"#).first == 60)
   }
 
-  @Test func `predicts from a pinned window at every step`() throws {
+  @Test func `predict_linear uses a window pinned with @ at every step`() throws {
     let predicted = try values("round(predict_linear({'a.b'}[10m] @ start(), 5))")
     #expect(predicted == (80_005...81_005).map(Double.init))
   }
 
-  @Test func `pays for a rate by the samples, not by the windows`() throws {
+  @Test func `the cost of rate depends on the number of samples, not on the window size`() throws {
     var limits = QueryLimits()
     limits.workMax = 400_000
     #expect(try values("rate({'a.b'}[20h])", limits: limits).count == 1001)
@@ -38,14 +38,14 @@ import Testing
     #expect(throws: QueryEvaluationError.tooMuchWork) { try values(doubled, limits: limits) }
   }
 
-  @Test func `is refused before it holds too many samples`() {
+  @Test func `a query is rejected before it holds too many samples`() {
     #expect(throws: QueryEvaluationError.tooManySamples(limit: 20_000_000)) {
       try values("max_over_time(vector(1)[200y:1ms])")
     }
   }
 
   @Test(arguments: [("(", ")"), ("-", ""), ("", "+1"), ("1^", ""), ("abs(", ")"), ("sum(", ")")])
-  func `nests up to a limit`(prefix: String, suffix: String) throws {
+  func `expressions can be nested up to a limit`(prefix: String, suffix: String) throws {
     func nested(_ depth: Int) -> String {
       String(repeating: prefix, count: depth) + "vector(1)"
         + String(repeating: suffix, count: depth)
@@ -55,7 +55,7 @@ import Testing
     #expect(error?.message == "expression is nested more than 200 levels deep")
   }
 
-  @Test func `never traps, however it is mangled`() {
+  @Test func `a mutated query never traps`() {
     let originals = [
       "topk ( 2 , rate ( a { b =~ 'c' } [ 5m ] offset 1m ) ) by ( b )",
       "quantile_over_time ( 0.5 , ( a @ 1 ^ 2 ) [ 5m : 1m ] @ 3 ) > bool on ( b ) group_left a",
@@ -78,7 +78,7 @@ import Testing
     #expect(evaluated > 300)
   }
 
-  @Test func `writes numbers that read back as the same`() {
+  @Test func `formatted numbers parse back to the same value`() {
     var random = PRNG(seed: 1)
     for number in (0..<200).map({ _ in Double(bitPattern: random.next()) }) where !number.isNaN {
       let texts = [

@@ -54,7 +54,7 @@ private struct Sample: ProtobufMessage {
 
 /// Reference: protobuf.dev "Encoding".
 @Suite struct `Reading protobuf` {
-  @Test func `the documentation's examples are read and written as they stand there`() throws {
+  @Test func `the examples in the protobuf documentation are decoded and encoded exactly`() throws {
     // "A Simple Message": 150 in field 1; "testing" in field 2; that message in field 3;
     // packed 3, 270, 86942 (there in field 6).
     #expect(try Sample(decoding: Bytes([0x08, 0x96, 0x01])).number == 150)
@@ -68,7 +68,7 @@ private struct Sample: ProtobufMessage {
     #expect(try Sample(decoding: Bytes(packed)).encoded == Bytes(packed))
   }
 
-  @Test func `a negative int32 takes ten bytes, as protobuf asks`() throws {
+  @Test func `a negative int32 is encoded in ten bytes, as protobuf requires`() throws {
     var sample = Sample()
     sample.kinds = [-2]
     // "Signed Integers": -2 is the unsigned number 2^64 - 2.
@@ -77,11 +77,11 @@ private struct Sample: ProtobufMessage {
     #expect(try Sample(decoding: sample.encoded) == sample)
   }
 
-  @Test func `a repeated number is read packed and one by one`() throws {
+  @Test func `a repeated number field is decoded in both packed and unpacked form`() throws {
     #expect(try Sample(decoding: Bytes([0x20, 1, 0x22, 2, 2, 3, 0x20, 4])).kinds == [1, 2, 3, 4])
   }
 
-  @Test func `unknown fields of every wire type are passed over`() throws {
+  @Test func `unknown fields of every wire type are skipped`() throws {
     var bytes: [UInt8] = [0x78, 0x96, 0x01]  // field 15, varint
     bytes += [0x79] + Array(repeating: 1, count: 8)  // eight bytes
     bytes += [0x7A, 2, 9, 9]  // length-prefixed
@@ -111,11 +111,13 @@ private struct Sample: ProtobufMessage {
       ([0x79, 1, 2], .truncated(offset: 1)),
       ([0x1A, 0x02, 0x12, 0x01, 0x61], .lengthOutOfRange(1, offset: 4)),
     ] as [([UInt8], ProtobufError)])
-  func `damaged messages are refused with their place`(bytes: [UInt8], error: ProtobufError) {
+  func `a corrupt message is rejected with the offset of the error`(
+    bytes: [UInt8], error: ProtobufError
+  ) {
     #expect(throws: error) { try Sample(decoding: Bytes(bytes)) }
   }
 
-  @Test func `nesting beyond the bound is refused, not followed`() throws {
+  @Test func `nesting beyond the depth limit is rejected`() throws {
     func nested(_ levels: Int) -> Bytes {
       var bytes = Bytes()
       for _ in 0..<levels {
@@ -133,7 +135,7 @@ private struct Sample: ProtobufMessage {
     #expect(throws: ProtobufError.tooDeep(offset: 101)) { try Sample(decoding: groups) }
   }
 
-  @Test func `no mutation of a message traps, and what is read is written back the same`() {
+  @Test func `a mutated message never traps, and round-trips if it can be decoded`() {
     var sample = Sample()
     sample.number = .max
     sample.text = "höhe"

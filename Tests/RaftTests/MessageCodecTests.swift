@@ -2,7 +2,7 @@ import Base
 import Raft
 import Testing
 
-@Suite struct `Peer messages as bytes` {
+@Suite struct `Encoding of peer messages` {
   static let configuration = ClusterConfiguration(voters: [1, 2], outgoing: [2, 3], learners: [9])
 
   static let bodies: [Message.Body] = [
@@ -33,14 +33,14 @@ import Testing
   }
 
   @Test(arguments: bodies)
-  func `every kind comes back as it was`(body: Message.Body) throws {
+  func `every kind of message round-trips`(body: Message.Body) throws {
     #expect(
       try MessageCodec.decode(Self.encode(body))
         == Message(from: 0xAB, to: 0xCD, term: 5, body: body))
   }
 
   /// The expected bytes are written by hand from the layout in the codec's comment.
-  @Test func `a heartbeat's bytes are as documented`() {
+  @Test func `a heartbeat is encoded as documented`() {
     #expect(
       Self.encode(.heartbeat(commit: 3, read: 300)).array == [
         1, 9, 0xAB, 0, 0, 0, 0, 0, 0, 0, 0xCD, 0, 0, 0, 0, 0, 0, 0, 5, 3, 0xAC, 0x02,
@@ -48,7 +48,7 @@ import Testing
   }
 
   @Test(arguments: bodies)
-  func `every shortened message is refused`(body: Message.Body) {
+  func `every truncated message is rejected`(body: Message.Body) {
     let bytes = Self.encode(body)
     for length in 0..<bytes.count {
       #expect(throws: MessageCodecError.self) { try MessageCodec.decode(bytes.prefix(length)) }
@@ -58,7 +58,7 @@ import Testing
     }
   }
 
-  @Test func `numbers that could overflow are refused`() {
+  @Test func `numbers that could overflow are rejected`() {
     var buffer = ByteBuffer()
     MessageCodec.encode(
       Message(from: 1, to: 2, term: 5, body: .commit(LogIndex(1 << 62))), into: &buffer)
@@ -96,7 +96,7 @@ import Testing
     #expect(decodedCount > 100)
   }
 
-  @Test func `configurations come back, and anything else is refused`() {
+  @Test func `a configuration round-trips, and invalid bytes are rejected`() {
     let bytes = Self.configuration.encoded()
     #expect(ClusterConfiguration(decoding: bytes) == Self.configuration)
     #expect(ClusterConfiguration(decoding: Bytes([2, 0, 0, 0])) == nil)

@@ -3,9 +3,9 @@ import Raft
 import Testing
 
 /// Tests the claims of the Raft paper (extended version) by section, one node at a time.
-@Suite struct `The paper on terms and elections` {
+@Suite struct `The Raft paper on terms and elections` {
   @Test(arguments: [Role.follower, .candidate, .leader])
-  func `5.1 a later term makes any role a follower`(role: Role) {
+  func `5.1 a node in any role becomes a follower when it sees a later term`(role: Role) {
     var cluster = TestCluster(voters: [1, 2, 3])
     switch role {
     case .follower, .preCandidate: break
@@ -22,7 +22,7 @@ import Testing
     #expect(cluster[1].disk.hardState == HardState(term: 7))
   }
 
-  @Test func `5.1 a request of an earlier term is refused with the current one`() {
+  @Test func `5.1 a request from an earlier term is rejected with the current term`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.load(1, term: 5)
     let responses = cluster.receive(
@@ -33,7 +33,7 @@ import Testing
     #expect(vote.map(\.body) == [.voteResponse(granted: false)])
   }
 
-  @Test func `5.2 a node starts as a follower and stays one while it hears a leader`() {
+  @Test func `5.2 a node starts as a follower and remains one while it receives heartbeats`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     #expect(cluster[1].node.role == .follower)
     for _ in 0..<100 {
@@ -56,7 +56,7 @@ import Testing
     #expect(heartbeats.map(\.to) == [2, 3])
   }
 
-  @Test func `5.2 an election adds one to the term, votes for itself and asks everybody`() {
+  @Test func `5.2 a candidate increments its term, votes for itself and requests all votes`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.load(1, term: 4)
     cluster.step(1, .campaign)
@@ -76,7 +76,9 @@ import Testing
     (5, 4, 0, .leader), (5, 2, 0, .leader), (5, 1, 3, .follower), (5, 1, 2, .candidate),
     (5, 0, 4, .follower),
   ])
-  func `5.2 a majority elects`(voters: Int, grants: Int, rejections: Int, role: Role) {
+  func `5.2 a candidate with a majority of votes becomes the leader`(
+    voters: Int, grants: Int, rejections: Int, role: Role
+  ) {
     var cluster = TestCluster(voters: Array(1...UInt64(voters)))
     cluster.step(1, .campaign)
     for voter in 0..<voters / 2 {
@@ -94,7 +96,7 @@ import Testing
     (vote: UInt64?.none, from: UInt64(2), isGranted: true), (nil, 3, true), (2, 2, true),
     (3, 3, true), (2, 3, false), (3, 2, false),
   ])
-  func `5.2 one vote per term, first come first served`(
+  func `5.2 a node grants one vote per term, first come first served`(
     vote: UInt64?, from: UInt64, isGranted: Bool
   ) {
     var cluster = TestCluster(voters: [1, 2, 3])
@@ -104,7 +106,7 @@ import Testing
     #expect(cluster[1].disk.hardState.vote == (isGranted ? NodeID(from) : vote.map { NodeID($0) }))
   }
 
-  @Test func `5.2 a vote leaves only once it is durable`() {
+  @Test func `5.2 a vote is sent only after it is durable`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     let request = Message(from: 2, to: 1, term: 1, body: .vote(last: .zero, isTransfer: false))
     cluster.step(1, .received(request))
@@ -114,7 +116,7 @@ import Testing
   }
 
   @Test(arguments: [UInt64(1), 2])
-  func `5.2 a candidate that hears a leader of its term or a later one follows it`(term: UInt64) {
+  func `5.2 a candidate follows a leader of the same or a later term`(term: UInt64) {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.step(1, .campaign)
     _ = cluster.receive(1, from: 2, term: 1, .preVoteResponse(granted: true))
@@ -123,7 +125,7 @@ import Testing
     #expect(cluster[1].node.role == .follower && cluster[1].node.leader == 2)
   }
 
-  @Test func `5.2 election time-outs are spread over the range, and differ between nodes`() {
+  @Test func `5.2 election timeouts are spread over the range and differ between nodes`() {
     var seen: Set<Int> = []
     for seed in UInt64(0)..<200 {
       var cluster = TestCluster(voters: [1, 2, 3], seed: seed)
@@ -146,7 +148,7 @@ import Testing
     ([2], EntryID(term: 1, index: 2), false), ([2, 1], EntryID(term: 1, index: 1), false),
     ([], .zero, true),
   ])
-  func `5.4.1 only a log at least as up to date gets a vote`(
+  func `5.4.1 a vote is granted only to a candidate whose log is at least as up to date`(
     own: [UInt64], last: EntryID, isGranted: Bool
   ) {
     var cluster = TestCluster(voters: [1, 2, 3])
@@ -158,8 +160,9 @@ import Testing
   }
 }
 
-@Suite struct `The paper on replication` {
-  @Test func `5.3 an entry is committed once a majority stored it, and followers learn it`() throws
+@Suite struct `The Raft paper on replication` {
+  @Test func `5.3 an entry stored by a majority is committed, and the followers are notified`()
+    throws
   {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
@@ -179,7 +182,7 @@ import Testing
     #expect(cluster[3].applied[2]?.payload == "x")
   }
 
-  @Test func `5.3 two followers commit while the leader's own disk stalls`() throws {
+  @Test func `5.3 two followers can commit an entry while the leader's disk is stalled`() throws {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     try cluster.propose(1, "x")
@@ -197,7 +200,7 @@ import Testing
     [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7], [1, 1, 1, 4, 4, 4, 4],
     [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3],
   ])
-  func `5.3 a leader brings a follower's log into accord with its own`(follower: [UInt64]) {
+  func `5.3 a leader makes a follower's log match its own`(follower: [UInt64]) {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.load(1, term: 8, logTerms: [1, 1, 1, 4, 4, 5, 5, 6, 6, 6])
     cluster.load(2, term: 7, logTerms: follower)
@@ -212,7 +215,7 @@ import Testing
     #expect(cluster[2].disk.entries == expected)
   }
 
-  @Test func `5.3 an append that does not follow on is refused with a hint of where it may`() {
+  @Test func `5.3 an append that does not match the log is rejected with a hint for the retry`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.load(1, term: 3, logTerms: [1, 1, 3, 3, 3])
     let gap = cluster.receive(
@@ -227,7 +230,7 @@ import Testing
       conflict.map(\.body) == [.appendRejected(rejected: 4, hint: EntryID(term: 1, index: 2))])
   }
 
-  @Test func `5.3 a follower commits no further than what it knows to match`() {
+  @Test func `5.3 a follower commits only entries that are known to match the leader's`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.load(1, term: 1, logTerms: [1, 1, 1])
     _ = cluster.receive(
@@ -236,7 +239,7 @@ import Testing
     #expect(cluster[1].node.commitIndex == 2)
   }
 
-  @Test func `5.3 entries with a gap or falling terms are not appended`() {
+  @Test func `5.3 entries with an index gap or decreasing terms are not appended`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.load(1, term: 3, logTerms: [2])
     let falling = Entry(id: EntryID(term: 1, index: 2), kind: .command, payload: "x")
@@ -251,7 +254,9 @@ import Testing
   }
 
   /// The paper's Figure 8: an entry of an earlier term on a majority may still be overwritten.
-  @Test func `5.4.2 only an entry of the leader's own term is committed by counting`() throws {
+  @Test func `5.4.2 only an entry of the leader's own term is committed by counting replicas`()
+    throws
+  {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.load(1, term: 2, logTerms: [1, 2])
     cluster.load(2, term: 2, logTerms: [1])
@@ -299,7 +304,9 @@ import Testing
     #expect(cluster[4].node.commitIndex == 3)
   }
 
-  @Test func `6 a configuration holds from the log on, and an overwritten one is gone`() throws {
+  @Test func `6 a configuration applies once it is in the log, and is reverted if overwritten`()
+    throws
+  {
     var cluster = TestCluster(voters: [1, 2, 3], spare: [4])
     cluster.elect(1)
     try cluster.proposeConfiguration(1, ClusterConfiguration(voters: [1, 2, 3, 4]))
@@ -316,7 +323,9 @@ import Testing
     #expect(cluster[1].node.configuration == ClusterConfiguration(voters: [1, 2, 3]))
   }
 
-  @Test func `7 a follower whose entries are gone gets a snapshot and goes on behind it`() throws {
+  @Test func `7 a follower that needs compacted entries gets a snapshot, then later entries`()
+    throws
+  {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1) { $0.to == 3 }
     for value in 0..<5 { try cluster.propose(1, Bytes("\(value)")) }

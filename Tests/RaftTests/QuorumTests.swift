@@ -2,7 +2,7 @@ import Base
 import Raft
 import Testing
 
-@Suite struct `Majorities against a brute-force model` {
+@Suite struct `Quorum calculations compared with a brute-force model` {
   static func subsets<Element>(of list: [Element], atLeast size: Int) -> [[Element]] {
     (0..<1 << list.count).compactMap { mask in
       let chosen = list.indices.filter { mask >> $0 & 1 == 1 }.map { list[$0] }
@@ -15,7 +15,9 @@ import Testing
   }
 
   @Test(arguments: UInt64(1)...300)
-  func `the committed index is the best that some majority of each half reached`(seed: UInt64) {
+  func `the committed index is the highest that a majority of each voter set has reached`(
+    seed: UInt64
+  ) {
     var random = PRNG(seed: seed)
     let nodes = (1...6 as ClosedRange<UInt64>).map { NodeID($0) }
     let voters = nodes.filter { _ in random.chance(Ratio(2, in: 3)) }
@@ -32,7 +34,8 @@ import Testing
   }
 
   @Test(arguments: UInt64(1)...300)
-  func `an election is won, lost or open as its completions say`(seed: UInt64) {
+  func `an election is won, lost or pending according to the possible remaining votes`(seed: UInt64)
+  {
     var random = PRNG(seed: seed)
     let nodes = (1...5 as ClosedRange<UInt64>).map { NodeID($0) }
     let voters = nodes.filter { _ in random.chance(Ratio(3, in: 4)) }

@@ -344,16 +344,16 @@ struct RaftFaultRun {
   }
 }
 
-@Suite struct `Raft's safety properties over a hostile network` {
+@Suite struct `Raft's safety properties over a faulty network` {
   @Test(arguments: UInt64(1)...40)
-  func `hold at every seed, and the cluster heals`(seed: UInt64) {
+  func `the safety properties hold for every seed, and the cluster recovers`(seed: UInt64) {
     var run = RaftFaultRun(seed: seed)
     run.run(steps: 4_000)
     #expect(run.violations == [])
     #expect(run.highestCommitted > .zero)
   }
 
-  @Test func `are tested where they could break`() {
+  @Test func `the runs cover reads, snapshots, membership changes and leader changes`() {
     var reads = 0
     var snapshots = 0
     var changes = 0
@@ -370,7 +370,9 @@ struct RaftFaultRun {
   }
 
   @Test(arguments: RaftFaultRun.InjectedBug.allCases.filter { $0 != .none })
-  func `are seen broken when the disk or the messages lie`(injectedBug: RaftFaultRun.InjectedBug) {
+  func `the checks detect injected bugs in storage and message handling`(
+    injectedBug: RaftFaultRun.InjectedBug
+  ) {
     let isDetected = (UInt64(1)...400).contains { seed in
       var run = RaftFaultRun(seed: seed, injectedBug: injectedBug)
       run.run(steps: 3_000)

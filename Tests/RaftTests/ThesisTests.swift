@@ -3,8 +3,8 @@ import Raft
 import Testing
 
 /// Tests the features that Ongaro's thesis and etcd's raft add to the paper.
-@Suite struct `Beyond the paper` {
-  @Test func `9.6 a node that was cut off disturbs nobody when it comes back`() {
+@Suite struct `Extensions to the Raft paper` {
+  @Test func `9.6 a partitioned node does not disrupt the cluster when it rejoins`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     cluster.tick(3, 100)
@@ -18,7 +18,7 @@ import Testing
     #expect(cluster[3].node.leader == 1)
   }
 
-  @Test func `4.2.3 a vote is refused while a leader is heard, but for a transfer`() {
+  @Test func `4.2.3 a vote is rejected while the leader is active, except for a transfer`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     let last = EntryID(term: 1, index: 1)
@@ -27,7 +27,7 @@ import Testing
     #expect(responses.map(\.body) == [.voteResponse(granted: true)])
   }
 
-  @Test func `6.2 a leader that no quorum answers steps down`() {
+  @Test func `6.2 a leader steps down if it gets no responses from a quorum`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     for _ in 0..<21 {
@@ -37,7 +37,7 @@ import Testing
     #expect(cluster[1].node.role != .leader)
   }
 
-  @Test func `a broken connection to the leader starts a pre-vote at once, and only that`() {
+  @Test func `losing the connection to the leader immediately starts only a pre-vote`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     cluster.step(2, .disconnected(3))
@@ -49,7 +49,7 @@ import Testing
   }
 
   @Test(arguments: UInt64(1)...20)
-  func `two followers that lose their leader at once elect one without a time-out`(seed: UInt64) {
+  func `two followers that both lose the leader elect a new one without a timeout`(seed: UInt64) {
     var cluster = TestCluster(voters: [1, 2, 3], seed: seed)
     cluster.elect(3)
     cluster.crash(3)
@@ -60,7 +60,7 @@ import Testing
     #expect(cluster[1].node.role == .leader || cluster[2].node.role == .leader)
   }
 
-  @Test func `3.10 leadership moves to a node that is brought up to date first`() throws {
+  @Test func `3.10 the target of a leadership transfer is brought up to date first`() throws {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     try cluster.propose(1, "x")
@@ -73,7 +73,7 @@ import Testing
     #expect(cluster[1].node.leader == 2)
   }
 
-  @Test func `3.10 a transfer that comes to nothing ends after an election time`() throws {
+  @Test func `3.10 an unsuccessful transfer is aborted after an election timeout`() throws {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     cluster.step(1, .transferLeadership(to: 2))
@@ -84,7 +84,7 @@ import Testing
     try cluster.propose(1, "y")
   }
 
-  @Test func `6.4 a read is answered by a round that began after it`() {
+  @Test func `6.4 a read is confirmed by a heartbeat round that started after it`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     cluster.step(1, .read(ReadContext(7)))
@@ -93,7 +93,7 @@ import Testing
     #expect(cluster[1].readResults[ReadContext(7)] == .some(1))
   }
 
-  @Test func `6.4 answers to earlier heartbeats confirm no read`() {
+  @Test func `6.4 responses to earlier heartbeats do not confirm a read`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     cluster.step(1, .read(ReadContext(1)))
@@ -110,7 +110,7 @@ import Testing
     #expect(cluster[1].readResults[ReadContext(2)] == .some(1))
   }
 
-  @Test func `6.4 a leader that was deposed unawares answers no read`() throws {
+  @Test func `6.4 a leader that does not know that it was replaced serves no reads`() throws {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     cluster.step(2, .disconnected(1))
@@ -125,7 +125,7 @@ import Testing
     #expect(cluster[1].readResults[ReadContext(1)] == .some(nil))
   }
 
-  @Test func `6.4 a follower's read is answered through the leader`() throws {
+  @Test func `6.4 a follower gets the read index from the leader`() throws {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     try cluster.propose(1, "x")
@@ -135,7 +135,7 @@ import Testing
     #expect(cluster[3].readResults[ReadContext(5)] == .some(2))
   }
 
-  @Test func `6.4 an answer meant for a node's earlier life answers no read of this one`() {
+  @Test func `6.4 a read index response from before a restart does not complete a new read`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     cluster.step(3, .read(ReadContext(1)))
@@ -156,7 +156,7 @@ import Testing
     #expect(cluster[3].readResults.isEmpty)
   }
 
-  @Test func `6.4 a follower's read whose question is lost fails after an election time`() {
+  @Test func `6.4 a follower's read fails after an election timeout if its request is lost`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     cluster.step(3, .read(ReadContext(1)))
@@ -169,7 +169,7 @@ import Testing
     #expect(cluster[3].readResults[ReadContext(1)] == .some(nil))
   }
 
-  @Test func `a learner gets everything and never votes or campaigns`() throws {
+  @Test func `a learner receives all entries and never votes or campaigns`() throws {
     var cluster = TestCluster(voters: [1], learners: [2])
     cluster.elect(1)
     try cluster.propose(1, "x")
@@ -183,7 +183,7 @@ import Testing
     #expect(cluster[1].node.commitIndex == 3)
   }
 
-  @Test func `a sole voter commits by its own disk alone`() throws {
+  @Test func `a single voter commits as soon as its own disk write completes`() throws {
     var cluster = TestCluster(voters: [1])
     cluster.step(1, .campaign)
     #expect(cluster[1].node.role == .candidate)
@@ -199,7 +199,7 @@ import Testing
 
   /// etcd raft calls this the append ABA race: the completion of an old disk write must not count
   /// for identical entries that were appended again later and are not yet durable.
-  @Test func `an old store's acknowledgement does not count for entries that were rewritten`() {
+  @Test func `the completion of an old disk write does not count for rewritten entries`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     func append(_ term: UInt64, _ entryTerm: UInt64, _ from: UInt64) -> RaftEvent {
       let entry = Entry(
@@ -224,7 +224,8 @@ import Testing
     #expect(cluster[1].node.durableIndex == 1)
   }
 
-  @Test func `replication is bounded by bytes under way, and goes on as they are accepted`() throws
+  @Test func `replication is limited by in-flight bytes and resumes as appends are accepted`()
+    throws
   {
     var cluster = TestCluster(voters: [1, 2], appendBytesMax: 10, inflightBytesMax: 30)
     cluster.elect(1)
@@ -237,7 +238,7 @@ import Testing
     #expect(cluster[1].node.progress.map(\.match) == [21])
   }
 
-  @Test func `proposals beyond the bound of uncommitted bytes are refused`() throws {
+  @Test func `proposals beyond the limit of uncommitted bytes are rejected`() throws {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.settings = { id in
       RaftConfiguration(id: id, seed: id.value, uncommittedBytesMax: 15)
@@ -251,7 +252,7 @@ import Testing
     #expect(throws: ProposalError.notLeader(leader: 1)) { try cluster.propose(2, "x") }
   }
 
-  @Test func `lost appends are noticed at the next heartbeat`() throws {
+  @Test func `lost appends are detected at the next heartbeat`() throws {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     try cluster.propose(1, "x")
@@ -265,8 +266,7 @@ import Testing
 
   /// Found by seed 1844 of `RaftFaultRun`: a change removed the leader, which crashed before the
   /// change was committed.
-  @Test func `4.2.2 a node that only an uncommitted configuration removes still campaigns`() throws
-  {
+  @Test func `4.2.2 a node removed by an uncommitted configuration still campaigns`() throws {
     var cluster = TestCluster(voters: [1, 2, 3], spare: [4])
     cluster.elect(1)
     let target = ClusterConfiguration(voters: [2, 4], learners: [3])
@@ -308,7 +308,7 @@ import Testing
       })
   }
 
-  @Test func `a compacted log keeps a tail that spares a slow follower the snapshot`() throws {
+  @Test func `a compacted log retains a tail so that a slow follower needs no snapshot`() throws {
     var cluster = TestCluster(voters: [1, 2, 3], logTailBytesMax: 1 << 20)
     cluster.elect(1) { $0.to == 3 }
     for value in 0..<5 { try cluster.propose(1, Bytes("\(value)")) }
@@ -320,7 +320,7 @@ import Testing
     #expect(cluster[3].node.commitIndex == 6)
   }
 
-  @Test func `a compacted log keeps what a known follower lacks, up to a bound`() throws {
+  @Test func `a compacted log retains the entries that a follower lacks, up to a limit`() throws {
     // Each entry takes 65 bytes here, so three of the six fit.
     for (bytesMax, first) in [(0, 7), (200, 4), (1 << 20, 2)] {
       var cluster = TestCluster(voters: [1, 2, 3], logLackedBytesMax: bytesMax)
@@ -336,7 +336,7 @@ import Testing
     }
   }
 
-  @Test func `a compacted log keeps nothing that all followers have`() throws {
+  @Test func `a compacted log does not retain entries that all followers have`() throws {
     var cluster = TestCluster(voters: [1, 2, 3], logLackedBytesMax: 1 << 20)
     cluster.elect(1)
     for value in 0..<5 { try cluster.propose(1, Bytes("\(value)")) }
@@ -345,7 +345,7 @@ import Testing
     #expect(cluster[1].node.firstIndex == 7)
   }
 
-  @Test func `what a snapshot replaced does not come back from a torn restart`() {
+  @Test func `entries replaced by a snapshot do not reappear after a crash and restart`() {
     let snapshot = SnapshotMetadata(
       last: EntryID(term: 3, index: 10), configuration: ClusterConfiguration(voters: [1, 2, 3]))
     let stale = Entry(id: EntryID(term: 1, index: 11), kind: .command, payload: "stale")

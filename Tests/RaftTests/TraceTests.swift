@@ -205,7 +205,7 @@ struct TraceRunner {
   ]
 
   @Test(arguments: names)
-  func `play as recorded`(name: String) throws {
+  func `each trace produces the recorded output`(name: String) throws {
     let file = Self.directory.appending(path: "\(name).txt")
     let recorded = try String(contentsOf: file, encoding: .utf8)
     var runner = TraceRunner()
@@ -217,7 +217,7 @@ struct TraceRunner {
     }
   }
 
-  @Test func `are all played`() throws {
+  @Test func `every trace file is listed in the test`() throws {
     let files = try FileManager.default.contentsOfDirectory(atPath: Self.directory.path)
     #expect(files.sorted() == Self.names.map { "\($0).txt" })
   }

@@ -16,11 +16,11 @@ import Testing
       previousDefaults: [role("manager", "/a/", "/b/"), role("node", "/n/")])
   }
 
-  @Test func `give way to this version's where nobody has touched them`() {
+  @Test func `unmodified roles are replaced with those of this version`() {
     #expect(merge.roles(replacing: merge.previousDefaults) == merge.defaults)
   }
 
-  @Test func `get what is new where an administrator has changed them`() {
+  @Test func `roles that an administrator modified receive only the new permissions`() {
     let changed = [role("manager", "/a/", "/mine/"), role("backup", "/")]
     #expect(
       merge.roles(replacing: changed) == [

@@ -14,7 +14,7 @@ import Testing
     process.component.status.informers.first { $0.collection == .nodes }?.objects
   }
 
-  @Test func `is ready, and watches only the elections`() {
+  @Test func `a cold standby is ready and watches only the elections`() {
     let stage = ComponentHarness()
     let (leader, standby) = (start(on: stage), start(on: stage))
     stage.setDesiredCount(2)
@@ -24,7 +24,7 @@ import Testing
       standby.component.status.isReady && standby.watchCount == 1 && objectCount(standby) == 0)
   }
 
-  @Test func `lists everything before it takes over`() {
+  @Test func `a cold standby lists all collections before it takes over`() {
     let stage = ComponentHarness()
     let (leader, standby) = (start(on: stage), start(on: stage))
     stage.setDesiredCount(700)
@@ -37,7 +37,7 @@ import Testing
     #expect(stage.createdPodCount == 702)
   }
 
-  @Test func `decodes a long list page by page, and acts only after the last one`() {
+  @Test func `a cold standby decodes a long list by page and acts only after the last page`() {
     let stage = ComponentHarness()
     let leader = start(on: stage)
     stage.setDesiredCount(700)
@@ -56,7 +56,7 @@ import Testing
     #expect(objectCount(standby) == 701 && standby.filler.isActive && stage.createdPodCount == 700)
   }
 
-  @Test func `acts at once if none of its reconcilers has a leader`() {
+  @Test func `a cold standby acts immediately if none of its reconcilers elects a leader`() {
     let stage = ComponentHarness()
     _ = stage.start([PodCountReconciler(electsLeader: false)]) { $0.isColdStandby = true }
     stage.setDesiredCount(2)

@@ -40,7 +40,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
 }
 
 @Suite struct `Commits` {
-  @Test func `steps in sequence wait for each other`() {
+  @Test func `sequential steps are committed one at a time`() {
     let stage = ComponentHarness()
     let reconciler = ScriptedReconciler { view in
       exists("c", view) ? .nothing : Plan([put("a"), put("b"), put("c")])
@@ -57,7 +57,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     #expect(process.heldCalls.isEmpty)
   }
 
-  @Test func `independent steps are under way together, up to the bound`() {
+  @Test func `independent steps are committed concurrently, up to the limit`() {
     let stage = ComponentHarness()
     let names = (0..<10).map { "p\($0)" }
     let reconciler = ScriptedReconciler { view in
@@ -77,7 +77,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     #expect(process.component.status.reconcilers[0].counters.commits == 10)
   }
 
-  @Test func `keys that wait for room do not keep the component awake`() {
+  @Test func `keys that wait for commit capacity do not cause busy looping`() {
     let stage = ComponentHarness()
     for node in ["n1", "n2", "n3"] { stage.setDesiredCount(2, on: node) }
     let process = stage.start { $0.commitsMax = 1 }
@@ -91,7 +91,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     #expect(stage.createdPodCount == 6)
   }
 
-  @Test func `after a refusal the rest is dropped and the key planned again, without spinning`() {
+  @Test func `a failed guard drops the remaining steps and requeues the key with backoff`() {
     let stage = ComponentHarness()
     // The guard always fails, because the key that must be absent exists.
     stage.setDesiredCount(1)
@@ -113,7 +113,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     #expect(reconciler.reconcileCount == requested)
   }
 
-  @Test func `a conflict is planned again with what the store has, at once when it is seen`() {
+  @Test func `after a conflict the key is reconciled again as soon as the change is observed`() {
     let stage = ComponentHarness()
     stage.setDesiredCount(1)
     let reconciler = ScriptedReconciler { view in
@@ -135,7 +135,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     #expect(stage.pods().count == 1)
   }
 
-  @Test func `a refusal by the store waits, and longer each time`() {
+  @Test func `a commit that the store rejects is retried with increasing backoff`() {
     let stage = ComponentHarness()
     let reconciler = ScriptedReconciler { view in
       exists("a", view) ? .nothing : Plan([put("a"), put("b")])
@@ -154,7 +154,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     #expect(stage.pods().count == 2)
   }
 
-  @Test func `what the registry refuses is told and waits`() {
+  @Test func `a step that the registry rejects is reported and retried with backoff`() {
     let stage = ComponentHarness()
     stage.store.put(.object(ObjectKey(.namespace, name: "default")), namespace("default"))
     let reconciler = ScriptedReconciler { _ in
@@ -176,7 +176,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     #expect(stage.store.keys(under: "/registry/pods/").isEmpty)
   }
 
-  @Test func `look again comes when nothing changes`() {
+  @Test func `a requested requeue happens even if nothing changes`() {
     let stage = ComponentHarness()
     let reconciler = ScriptedReconciler { view in
       var plan = Plan()
@@ -190,7 +190,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     #expect(reconciler.reconcileCount == countBefore + 3)
   }
 
-  @Test func `a plan that awaits a revision is made again when all collections have reached it`() {
+  @Test func `a plan that awaits a revision is recomputed once all collections reach it`() {
     let stage = ComponentHarness()
     stage.setDesiredCount(1)
     var reached: [Int64] = []
@@ -209,7 +209,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     #expect(reached.dropLast().last.map { $0 < stage.store.revision } == true)
   }
 
-  @Test func `an Event goes with its change under a lease of an hour, which many share`() {
+  @Test func `an Event is committed with its change, under a shared lease of one hour`() {
     let stage = ComponentHarness()
     stage.store.put(.object(ObjectKey(.namespace, name: "default")), namespace("default"))
     stage.store.put(.object(ObjectKey(.node, name: "n1")), node("n1"))
@@ -239,7 +239,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     #expect(events.allSatisfy { $0.value.text.contains("\"script-controller\"") })
   }
 
-  @Test func `what one Txn cannot carry is not sent`() {
+  @Test func `a step that is too large for one Txn is not sent`() {
     let stage = ComponentHarness()
     var step = put("a")
     step.intents += (0..<128).map {
@@ -289,16 +289,16 @@ func node(_ name: String) -> Bytes {
     return stage.createdPodCount == 2 * nodes
   }
 
-  @Test func `waits ten times as long as its last write took, and at most a second`() {
+  @Test func `the delay is ten times the duration of the last write, and at most one second`() {
     #expect(!acts(afterWriteOf: 20, within: 199) && acts(afterWriteOf: 20, within: 200))
     #expect(acts(nodes: 200, afterWriteOf: 3000, within: 1000))
   }
 
-  @Test func `hardly delays a single workload`() {
+  @Test func `a single workload is delayed only slightly`() {
     #expect(acts(nodes: 1, afterWriteOf: 500, within: 10))
   }
 
-  @Test func `is the only kind that waits`() {
+  @Test func `a reconciler that does not batch changes is not delayed`() {
     #expect(acts(batches: false, afterWriteOf: 20, within: 0))
   }
 }

@@ -6,7 +6,7 @@ import ReconcilerRuntimeCore
 import Testing
 
 @Suite struct `A component` {
-  @Test func `lists, leads, plans and commits`() {
+  @Test func `a component lists objects, becomes the leader, plans and commits`() {
     let stage = ComponentHarness()
     stage.setDesiredCount(3)
     let process = stage.start()
@@ -22,7 +22,7 @@ import Testing
     #expect(stage.createdPodCount == 3)
   }
 
-  @Test func `reads nothing while nothing changes`() {
+  @Test func `a component reads nothing while nothing changes`() {
     let stage = ComponentHarness()
     stage.setDesiredCount(3)
     _ = stage.start()
@@ -34,7 +34,7 @@ import Testing
     #expect(stage.store.revision == revision)
   }
 
-  @Test func `a tick that comes early is asked for again`() {
+  @Test func `a component requests the tick again if it fires early`() {
     var component = ControlComponent(
       ControlComponent.Configuration(identity: "p", reconcilers: [], entropy: 1))
     var effects: [ControlComponent.Effect] = []

@@ -10,7 +10,9 @@ import Testing
 @Suite struct `A component under faults` {
   /// Kills the process after each of its writes in turn. Another process then takes over.
   @Test(arguments: [Plan.Order.sequential, .independent])
-  func `killed after any write, the next one completes what is wanted`(order: Plan.Order) {
+  func `if a process is killed after any write, the next one reaches the desired state`(
+    order: Plan.Order
+  ) {
     var writes = 0
     var moment = 0
     while moment <= writes {
@@ -41,7 +43,7 @@ import Testing
     #expect(writes == 5)
   }
 
-  @Test func `a compacted watch is listed anew, and what went meanwhile is noticed`() {
+  @Test func `a compacted watch causes a relist, which detects the missed deletions`() {
     let stage = ComponentHarness()
     let process = stage.start()
     stage.setDesiredCount(3)
@@ -60,7 +62,7 @@ import Testing
   }
 
   /// Found by seed 330 of the `storage` scenario: the new list equals the old view.
-  @Test func `a pod that came and went within a compacted time is made again`() {
+  @Test func `a pod created and deleted within compacted revisions is created again`() {
     let stage = ComponentHarness()
     let process = stage.start()
     stage.advance(.seconds(1))
@@ -79,7 +81,7 @@ import Testing
     #expect(stage.createdPodCount == 2)
   }
 
-  @Test func `a watch that the store ends is begun again by a list, not at once`() {
+  @Test func `a watch that the store cancels is restarted with a list after a delay`() {
     let stage = ComponentHarness()
     let process = stage.start()
     stage.setDesiredCount(1)
@@ -95,7 +97,7 @@ import Testing
   /// In these seeded runs, leaders crash or pause beyond their lease and resume, requests and
   /// responses are lost, delayed Txns arrive late, and the history is compacted. At every revision
   /// there are at most the desired number of pods, and no Txn from a non-leader is applied.
-  @Test func `two components never interleave, seeded`() {
+  @Test func `the writes of two components never interleave in seeded scenarios`() {
     for seed in 0..<60 {
       var scenario = ComponentFaultScenario(seed: UInt64(seed))
       scenario.run()
@@ -105,13 +107,13 @@ import Testing
 }
 
 #if PLANTED_BUGS
-  @Suite struct `Planted mistakes of a component` {
+  @Suite struct `Planted bugs in a component` {
     /// The bugs that this small setup can expose. The others need the pods and nodes of the
     /// simulator.
     @Test(arguments: [
       PlantedBug.noFence, .fenceWithoutRange, .planBeforeOwnCommit, .staleAfterWinning,
     ])
-    func `are caught by the stories`(bug: PlantedBug) {
+    func `the seeded scenarios detect each planted bug`(bug: PlantedBug) {
       let seed = (0..<200).first { seed in
         var scenario = ComponentFaultScenario(seed: UInt64(seed)) { $0.plantedBug = bug }
         scenario.run()

@@ -94,7 +94,9 @@ import Testing
       ])
   }
 
-  @Test func `establishes the older of two rivals, and the other when that one goes`() throws {
+  @Test func `the older of two conflicting definitions is established; the other replaces it`()
+    throws
+  {
     define("widgets")
     define("gadgets")
     stage.settle()
@@ -110,7 +112,8 @@ import Testing
     #expect(get("apiservices/v1.e.example") == nil)
   }
 
-  @Test func `leaves a definition alone whose group could name another kind's keys`() throws {
+  @Test func `a definition is ignored if its group could collide with another kind's keys`() throws
+  {
     define("default", group: "configmaps")
     object("configmaps/default/kept")
     stage.settle()
@@ -121,7 +124,9 @@ import Testing
     #expect(get("configmaps/default/kept") != nil)
   }
 
-  @Test func `collects garbage from custom owners to built-in dependents, and back`() throws {
+  @Test func `garbage collection follows owner references between custom and built-in kinds`()
+    throws
+  {
     define("widgets")
     object("e.example/widgets/default/top")
     object("configmaps/default/middle", owner: ("Widget", "top"))
@@ -134,7 +139,9 @@ import Testing
     #expect(get("e.example/widgets/default/bottom") == nil)
   }
 
-  @Test func `empties a deleted definition, and waits for finalizers and dependents`() throws {
+  @Test func `deleting a definition deletes its objects and waits for finalizers and dependents`()
+    throws
+  {
     define("widgets")
     object("e.example/widgets/default/plain")
     object("e.example/widgets/default/held", finalizers: ["a.b/c"])
@@ -151,7 +158,7 @@ import Testing
     #expect(get("configmaps/default/owned") == nil)
   }
 
-  @Test func `ends no namespace before a new group's objects are listed`() throws {
+  @Test func `a namespace is not finalized before the objects of a new group are listed`() throws {
     put(
       "namespaces/a",
       [
@@ -173,7 +180,7 @@ import Testing
     #expect(get("e.example/widgets/a/w") == nil && get("namespaces/a") == nil)
   }
 
-  @Test func `counts custom objects for quotas`() throws {
+  @Test func `custom objects count toward quotas`() throws {
     define("widgets")
     object("e.example/widgets/default/one")
     stage.settle()
@@ -191,7 +198,7 @@ import Testing
     #expect(get("resourcequotas/default/q")?["status"]?["used"] == ["count/widgets.e.example": "0"])
   }
 
-  @Test func `keeps no watch of a group that is gone, and follows the next one`() throws {
+  @Test func `the watch of a deleted group is canceled, and a new group is watched`() throws {
     let before = process.watchCount
     for group in ["a.example", "b.example", "a.example"] {
       define("widgets", group: group)

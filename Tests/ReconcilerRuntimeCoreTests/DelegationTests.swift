@@ -7,7 +7,7 @@ import ReconcilerRuntimeCore
 import Registry
 import Testing
 
-@Suite struct `Steps that webhooks and policies must see` {
+@Suite struct `Steps that require admission by webhooks and policies` {
   private let stage = ComponentHarness()
   private static let nodeKey = StoreKey.object(ObjectKey(.node, name: "made"))
   private static let extraKey = StoreKey.desiredPod(node: "n1", uid: "beside")
@@ -65,7 +65,7 @@ import Testing
     [Self.nodeKey, Self.extraKey].flatMap { stage.store.keys(under: $0.bytes) }.map(\.modRevision)
   }
 
-  @Test func `wait for an API server, and are then committed whole`() throws {
+  @Test func `a step waits for an API server and is then committed atomically`() throws {
     try addWebhook()
     let process = start()
     #expect(revisions.isEmpty)
@@ -73,7 +73,7 @@ import Testing
     #expect(revisions == [stage.store.revision, stage.store.revision] && process.delegated.isEmpty)
   }
 
-  @Test func `keep their guards over the wait`() throws {
+  @Test func `a step's guards still apply after it waited for admission`() throws {
     try addWebhook()
     let process = start()
     stage.store.put(Self.blocker, "{}")
@@ -81,7 +81,7 @@ import Testing
     #expect(revisions.isEmpty && process.component.status.reconcilers[0].counters.conflicts == 1)
   }
 
-  @Test func `are fenced, if the lead is lost during the wait`() throws {
+  @Test func `a step is fenced if leadership is lost while it waits for admission`() throws {
     try addWebhook()
     let first = start()
     first.isPaused = true
@@ -95,7 +95,7 @@ import Testing
   }
 
   @Test(arguments: [DelegatedStep.Outcome.outdated, .rejected(.failed("no"))])
-  func `are planned again if they are not admitted`(outcome: DelegatedStep.Outcome) throws {
+  func `a step that is not admitted is planned again`(outcome: DelegatedStep.Outcome) throws {
     try addWebhook()
     let process = start()
     try respond(process, outcome)
@@ -104,7 +104,7 @@ import Testing
   }
 
   @Test(arguments: [("made", 2), ("other", 0)])
-  func `are judged by policies in place`(name: String, written: Int) throws {
+  func `policies are evaluated locally without an API server`(name: String, written: Int) throws {
     try addPolicy(
       .string(
         "object.metadata.name == '\(name)' && request.userInfo.username.endsWith(':script-controller')"
@@ -113,7 +113,7 @@ import Testing
   }
 
   @Test(arguments: [("Namespace", 0), ("Secret", 1)])
-  func `are judged in place if the component follows the policy's params`(
+  func `a policy is evaluated locally only if the component watches its params`(
     kind: String, delegatedCount: Int
   )
     throws
@@ -124,7 +124,7 @@ import Testing
     #expect(start().delegated.count == delegatedCount && revisions.isEmpty == (delegatedCount == 1))
   }
 
-  @Test func `go to an API server if a policy asks the authorizer`() throws {
+  @Test func `a step is sent to an API server if a policy uses the authorizer`() throws {
     try addPolicy("authorizer.path('/healthz').check('get').allowed()")
     #expect(start().delegated.count == 1)
   }

@@ -24,7 +24,7 @@ extension Process {
 }
 
 @Suite struct `An election` {
-  @Test func `one of many leads, the oldest`() {
+  @Test func `the oldest candidate becomes the only leader`() {
     let stage = ComponentHarness()
     stage.setDesiredCount(2)
     let processes = (0..<3).map { _ in stage.start() }
@@ -34,7 +34,7 @@ extension Process {
     #expect(stage.createdPodCount == 2)
   }
 
-  @Test func `a process that is told to end withdraws, and a standby acts at once`() {
+  @Test func `a stopping process resigns, and a standby takes over immediately`() {
     let stage = ComponentHarness()
     let (first, second) = (stage.start(), stage.start())
     stage.advance(.seconds(1))
@@ -48,7 +48,7 @@ extension Process {
     #expect(stage.createdPodCount == 2)
   }
 
-  @Test func `a killed leader's standby acts when the lease is over, 10 s later at most`() {
+  @Test func `a standby takes over from a killed leader when its lease expires, within 10 s`() {
     let stage = ComponentHarness()
     let (first, second) = (stage.start(), stage.start())
     stage.advance(.seconds(20))
@@ -61,7 +61,7 @@ extension Process {
     #expect(stage.createdPodCount == 2)
   }
 
-  @Test func `the lease is saved before anybody stands under it`() throws {
+  @Test func `the lease ID is saved before any candidate uses it`() throws {
     let stage = ComponentHarness()
     let process = stage.start()
     var savedAtCampaign: [Int64?] = []
@@ -73,7 +73,7 @@ extension Process {
     #expect(savedAtCampaign == [lease])
   }
 
-  @Test func `a killed leader that is started again ends its old lease, and a standby acts`() {
+  @Test func `a restarted leader revokes its old lease, and a standby takes over`() {
     let stage = ComponentHarness()
     let (first, second) = (stage.start(), stage.start())
     stage.advance(.seconds(20))
@@ -91,7 +91,7 @@ extension Process {
     #expect(fourth.component.status.lease != nil && second.filler.isActive)
   }
 
-  @Test func `the fence refuses the late write of a leader that slept`() {
+  @Test func `the fence rejects a late write from a leader that was paused`() {
     let stage = ComponentHarness()
     let (first, second) = (stage.start(), stage.start())
     stage.advance(.seconds(1))
@@ -122,7 +122,7 @@ extension Process {
     #expect(stage.createdPodCount == 3)
   }
 
-  @Test func `a key that an administrator deletes is lost leadership`() {
+  @Test func `a leader loses leadership if an administrator deletes its candidate key`() {
     let stage = ComponentHarness()
     let (first, second) = (stage.start(), stage.start())
     stage.advance(.seconds(1))
@@ -138,7 +138,7 @@ extension Process {
     #expect(stage.store.keys(under: "/election/").count == 2)
   }
 
-  @Test func `a lost lease is granted anew and the candidates with it`() {
+  @Test func `after a lease is lost, a new one is granted and the candidates are recreated`() {
     let stage = ComponentHarness()
     let process = stage.start()
     stage.advance(.seconds(1))
@@ -152,7 +152,7 @@ extension Process {
     #expect(stage.createdPodCount == 1)
   }
 
-  @Test func `a store that grants no lease is asked again`() {
+  @Test func `a failed lease grant is retried`() {
     let stage = ComponentHarness()
     let process = stage.start()
     var isDown = true
@@ -166,7 +166,7 @@ extension Process {
     #expect(process.filler.isActive)
   }
 
-  @Test func `a candidacy whose answer was lost is found and taken up`() {
+  @Test func `a candidate key is found and reused if the response to its creation was lost`() {
     let stage = ComponentHarness()
     let process = stage.start()
     var lost = 0
@@ -183,7 +183,7 @@ extension Process {
     #expect(stage.store.keys(under: "/election/").count == 1)
   }
 
-  @Test func `reconcilers of one process have elections of their own`() {
+  @Test func `each reconciler in a process has its own election`() {
     let stage = ComponentHarness()
     let left = stage.start([PodCountReconciler(name: "left")])
     let both = stage.start([PodCountReconciler(name: "left"), PodCountReconciler(name: "right")])
@@ -195,9 +195,9 @@ extension Process {
   }
 }
 
-@Suite struct `An unknown outcome` {
+@Suite struct `A commit with an unknown outcome` {
   @Test(arguments: [true, false])
-  func `gives up the key, and nothing is made twice`(wasApplied: Bool) {
+  func `the leader gives up its candidate key, and nothing is created twice`(wasApplied: Bool) {
     let stage = ComponentHarness()
     let process = stage.start()
     stage.advance(.seconds(1))
@@ -218,7 +218,7 @@ extension Process {
     #expect(process.filler.counters.unknownOutcomes == 1)
   }
 
-  @Test func `a write that arrives later still is refused by the fence`() {
+  @Test func `the fence rejects the write if it arrives later`() {
     let stage = ComponentHarness()
     let process = stage.start()
     stage.advance(.seconds(1))
@@ -238,7 +238,7 @@ extension Process {
     #expect(stage.store.revision == revision)
   }
 
-  @Test func `the key is given up for good before another is made`() {
+  @Test func `the old candidate key is confirmed deleted before a new one is created`() {
     let stage = ComponentHarness()
     let process = stage.start()
     stage.advance(.seconds(1))
@@ -258,7 +258,7 @@ extension Process {
     #expect(stage.createdPodCount == 1)
   }
 
-  @Test func `without a leader the key is only tried again`() {
+  @Test func `without leader election, the work key is simply retried`() {
     let stage = ComponentHarness()
     let process = stage.start([PodCountReconciler(electsLeader: false)])
     stage.advance(.seconds(1))
@@ -275,8 +275,8 @@ extension Process {
   }
 }
 
-@Suite struct `Without a leader` {
-  @Test func `a standby waits longer after it has raced a slow leader`() {
+@Suite struct `Reconcilers without leader election` {
+  @Test func `a standby waits longer after a race with a slow leader`() {
     let stage = ComponentHarness()
     let reconcilers: [any Reconciler] = [
       PodCountReconciler(name: "led", prefix: "other"),
@@ -304,7 +304,7 @@ extension Process {
     #expect(stage.pods().count == 2)
   }
 
-  @Test func `the process that leads elsewhere acts first, a standby finds it done`() {
+  @Test func `the leader of another election acts first, and a standby finds the work done`() {
     let stage = ComponentHarness()
     let reconcilers: [any Reconciler] = [
       PodCountReconciler(name: "led", prefix: "other"),
@@ -329,7 +329,7 @@ extension Process {
 }
 
 @Suite struct `Freshness` {
-  @Test func `a new leader plans nothing before it has seen what the old one wrote`() {
+  @Test func `a new leader plans nothing until it has observed the old leader's writes`() {
     let stage = ComponentHarness()
     let (first, second) = (stage.start(), stage.start())
     stage.advance(.seconds(1))
@@ -348,7 +348,7 @@ extension Process {
     #expect(stage.createdPodCount == 3)
   }
 
-  @Test func `a quiet collection is asked for progress, once, and the leader acts`() {
+  @Test func `a new leader requests progress once for an idle collection and then acts`() {
     let stage = ComponentHarness()
     let process = stage.start()
     // No informer watches these keys, so the store is ahead of every watch.
@@ -360,7 +360,7 @@ extension Process {
     #expect(process.progressRequests <= 2 + ObjectRegistry.collections.count)
   }
 
-  @Test func `a member that lags behind is asked again, not at once`() {
+  @Test func `a progress request to a lagging member is repeated after a delay`() {
     let stage = ComponentHarness()
     let (first, second) = (stage.start(), stage.start())
     stage.advance(.seconds(1))
@@ -378,7 +378,7 @@ extension Process {
     #expect(stage.createdPodCount == 3)
   }
 
-  @Test func `news that come before the next request for progress end the wait for it`() {
+  @Test func `an update that arrives before the next progress request ends the wait`() {
     let stage = ComponentHarness()
     let (first, second) = (stage.start(), stage.start())
     stage.advance(.seconds(1))
@@ -399,7 +399,7 @@ extension Process {
     #expect(second.progressRequests == requestsBefore)
   }
 
-  @Test func `a key is not planned again before its own commit is seen`() {
+  @Test func `a key is not reconciled again until its own commit is observed`() {
     let stage = ComponentHarness()
     let process = stage.start()
     stage.advance(.seconds(1))

@@ -22,8 +22,8 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
   try StoredObject(decoding: value(number, mod: mod))
 }
 
-@Suite struct `What a list tells of a view` {
-  @Test func `is the new, the changed and the gone`() throws {
+@Suite struct `Comparing a list with the cache` {
+  @Test func `the changes are the added, modified and deleted keys`() throws {
     let known = try [object(1, mod: 3), object(2, mod: 4), object(4, mod: 5), object(6, mod: 6)]
     let found = [value(0, mod: 9), value(2, mod: 4), value(4, mod: 8), value(5, mod: 7)]
     let changes = Informer.changes(found, against: known[...])
@@ -38,7 +38,7 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
   }
 
   /// Compares with a naive implementation, on seeded random tables.
-  @Test func `is the same as by comparing each key, seeded`() throws {
+  @Test func `the changes equal those of a key-by-key comparison`() throws {
     for seed in 0..<200 {
       var random = PRNG(seed: UInt64(seed))
       var known: [Int: Int64] = [:]
@@ -60,7 +60,7 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
 }
 
 @Suite struct `Decoding the store's keys` {
-  @Test func `objects, reports and bare keys`() throws {
+  @Test func `objects, reports and keys without content are decoded`() throws {
     let pod = try StoredObject(
       decoding: KeyValue(
         key: "/registry/pods/default/web", createRevision: 4, modRevision: 9,
@@ -82,7 +82,7 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
       try StoredObject(decoding: KeyValue(key: "/nodes/n1/desired/pods/u1")).json.isEmpty)
   }
 
-  @Test func `what is no object is told by its reason`() {
+  @Test func `an undecodable value reports its reason`() {
     func reason(_ key: Bytes, _ value: Bytes) -> UndecodableObject? {
       do throws(UndecodableObject) {
         _ = try StoredObject(decoding: KeyValue(key: key, value: value))
@@ -108,7 +108,7 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
 
   /// Truncated and corrupted bytes must give an object or an error, never a crash, and the same
   /// result with eager and lazy decoding.
-  @Test func `mutated values, seeded`() {
+  @Test func `mutated values never crash the decoder`() {
     let text = Bytes(
       """
       {"apiVersion":"v1","kind":"Pod","metadata":{"name":"web","namespace":"default","uid":"u",\

@@ -34,7 +34,9 @@ private struct CrashingReconciler: Reconciler {
 
 @Suite struct `A key that crashes a reconciler` {
   @Test(arguments: [false, true], [false, true])
-  func `is quarantined after two crashes, until it changes`(inKeys: Bool, isDeleted: Bool) throws {
+  func `a key is quarantined after two crashes, until it changes`(inKeys: Bool, isDeleted: Bool)
+    throws
+  {
     let harness = try ComponentHarness.withNamespaces()
     harness.setDesiredCount(13)
     let expected = "reconciler filler revision \(harness.store.revision) key /nodes/n1/actual/node"
@@ -69,7 +71,7 @@ private struct CrashingReconciler: Reconciler {
     #expect(lines.isEmpty)
   }
 
-  @Test func `does not keep the scheduler from other pods`() throws {
+  @Test func `a quarantined pod does not keep the scheduler from other pods`() throws {
     let harness = try ComponentHarness.withNamespaces()
     let node = """
       {"metadata":{"name":"n1","uid":"n1"},"status":{"allocatable":{"cpu":"8","pods":"9"},

@@ -4,7 +4,7 @@ import Testing
 
 @testable import ReconcilerRuntimeCore
 
-@Suite struct `The events that a standby holds` {
+@Suite struct `Events buffered by a standby` {
   private func event(_ key: String, _ revision: Int64, isDeletion: Bool = false) -> Event {
     var event = Event()
     event.type = isDeletion ? .delete : .put
@@ -12,7 +12,7 @@ import Testing
     return event
   }
 
-  @Test func `lose superseded versions, but no deletion and no version before one`() {
+  @Test func `superseded versions are dropped, except deletions and the versions before them`() {
     let watch = StoreWatchID(1)
     var held = StandbyEventBuffer()
     held.append([event("a", 1), event("b", 2), event("a", 3), event("b", 4)], upTo: 4, of: watch)

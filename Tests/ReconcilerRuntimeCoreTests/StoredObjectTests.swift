@@ -10,7 +10,7 @@ private func pair(_ key: String, _ value: String) -> KeyValue {
     key: Bytes(key), createRevision: 3, modRevision: 7, version: 2, value: Bytes(value))
 }
 
-@Suite struct `An object that is held as its text` {
+@Suite struct `Objects cached as text` {
   private let key = "/registry/configmaps/default/settings"
   private let text =
     #"{"kind":"ConfigMap","metadata":{"name":"settings","namespace":"default","uid":"u1","#
@@ -24,7 +24,7 @@ private func pair(_ key: String, _ value: String) -> KeyValue {
       decoding: kv, keepsText: keepsText, asText: kinds, sharing: &subtrees)
   }
 
-  @Test func `says the same as one that is held as a tree`() throws {
+  @Test func `an object cached as text equals one cached as a tree`() throws {
     let tree = try read(pair(key, text))
     let held = try read(pair(key, text), asText: [.configMap])
     #expect(tree.value == nil && held.value == Bytes(text))
@@ -35,14 +35,14 @@ private func pair(_ key: String, _ value: String) -> KeyValue {
     #expect((held.createRevision, held.modRevision) == (3, 7))
   }
 
-  @Test func `differs where its text says something else`() throws {
+  @Test func `objects cached as text differ if their texts differ`() throws {
     let one = try read(pair(key, text), asText: [.configMap])
     let other = try read(
       pair(key, text.replacing("web", with: "Web")), asText: [.configMap])
     #expect(one != other && !haveSameFields(one.meta, other.meta))
   }
 
-  @Test func `is of one of the kinds, an API object, and short`() throws {
+  @Test func `only short API objects of the selected kinds are cached as text`() throws {
     let long = text.replacing("web", with: String(repeating: "w", count: 2048))
     #expect(try read(pair(key, long), asText: [.configMap]).value == nil)
     #expect(try read(pair(key, text), asText: [.secret]).value == nil)
@@ -51,7 +51,7 @@ private func pair(_ key: String, _ value: String) -> KeyValue {
     #expect(try read(pair(key, long), keepsText: true).value == Bytes(long))
   }
 
-  @Test func `is refused as before`() {
+  @Test func `invalid JSON is also rejected for kinds that are cached as text`() {
     for wrong in ["", "[]", "{", #"{"a":1,"a":2}"#] {
       #expect(throws: UndecodableObject.self) {
         try read(pair(key, wrong), asText: [.configMap])

@@ -31,7 +31,7 @@ import Testing
     harness.advance(.seconds(1))
   }
 
-  @Test func `keeps its quota and its place on the node until it is deleted`() throws {
+  @Test func `an unreadable pod keeps its quota and node assignment until it is deleted`() throws {
     try harness.create(.resourceQuota, "q", spec: ["hard": ["pods": "1", "cpu": "5"]])
     try harness.create(.pod, "p", spec: ComponentHarness.podSpec.setting("nodeName", "n1"))
     try damage(ComponentHarness.key(.pod, "p"), under: [QuotaReconciler(), Dispatcher()])
@@ -47,7 +47,7 @@ import Testing
     #expect(harness.pods().isEmpty)
   }
 
-  @Test func `of a pod keeps its requests in the scheduler until it is deleted`() throws {
+  @Test func `an unreadable pod keeps its requests in the scheduler until it is deleted`() throws {
     func putNode(cpu: String) {
       let node = """
         {"metadata":{"name":"n1","uid":"n1"},"status":{"allocatable":{"cpu":"\(cpu)","pods":"9"},
@@ -70,7 +70,7 @@ import Testing
     #expect(try harness.object(.pod, "waiting").pod?.node == "n1")
   }
 
-  @Test func `keeps its dependents until it is deleted`() throws {
+  @Test func `an unreadable owner keeps its dependents until it is deleted`() throws {
     try harness.create(.replicaSet, "s", replicas: 2)
     try damage(
       ComponentHarness.key(.replicaSet, "s"), under: [ReplicaSetReconciler(), GarbageCollector()])
@@ -80,21 +80,21 @@ import Testing
     #expect(harness.objects(.pod).isEmpty)
   }
 
-  @Test func `is not replaced by its controller`() throws {
+  @Test func `an unreadable pod is not replaced by its controller`() throws {
     try harness.create(.replicaSet, "s", replicas: 2)
     try damage(harness.objects(.pod)[0].key, under: [ReplicaSetReconciler()])
     #expect(harness.store.keys(under: "/registry/pods/").count == 2)
     #expect(harness.events("FailedCreate").count == 1)
   }
 
-  @Test func `of a quota admits no pods`() throws {
+  @Test func `an unreadable quota admits no pods`() throws {
     try damage(ComponentHarness.key(.resourceQuota, "q"), under: [ReplicaSetReconciler()])
     try harness.create(.replicaSet, "s", replicas: 1)
     harness.settle()
     #expect(harness.objects(.pod).isEmpty)
   }
 
-  @Test func `protects the claim that it may use, and the volume bound to it`() throws {
+  @Test func `an unreadable pod protects the claim that it may use, and the bound volume`() throws {
     let (modes, size): (JSONValue, JSONValue) = (["ReadWriteOnce"], ["storage": "1Gi"])
     try harness.create(
       .persistentVolume, "v",
@@ -110,27 +110,29 @@ import Testing
     #expect(try harness.object(.persistentVolume, "v").json["status"]?["phase"] == "Bound")
   }
 
-  @Test func `of a NetworkPolicy stays enforced`() throws {
+  @Test func `an unreadable NetworkPolicy stays enforced`() throws {
     try harness.create(.networkPolicy, "deny", spec: ["podSelector": [:]])
     try damage(ComponentHarness.key(.networkPolicy, "deny"), under: [NetworkPolicyReconciler()])
     #expect(harness.store.keys(under: "/network/policy/policies/").count == 1)
     #expect(harness.store.keys(under: "/network/policy/namespaces/").count == 3)
   }
 
-  @Test func `of a Service stays routed`() throws {
+  @Test func `an unreadable Service stays routed`() throws {
     try harness.create(.service, "web", spec: ["ports": [["port": 80]]])
     try damage(ComponentHarness.key(.service, "web"), under: [NetworkReconciler()])
     #expect(harness.store.keys(under: "/network/services/").count == 1)
   }
 
-  @Test func `of a desired pod is written again`() throws {
+  @Test func `an unreadable desired pod is written again`() throws {
     try harness.create(.pod, "p", spec: ComponentHarness.podSpec.setting("nodeName", "n1"))
     try damage(
       .desiredPod(node: "n1", uid: harness.object(.pod, "p").meta.uid), under: [Dispatcher()])
     #expect(try harness.pods().map { try StoredObject(decoding: $0).meta.name } == ["p"])
   }
 
-  @Test func `is removed with its namespace, also if that is already gone`() throws {
+  @Test func `an unreadable key is removed with its namespace, even if that is already deleted`()
+    throws
+  {
     let (key, namespace) = (
       ComponentHarness.key(.pod, "p"), ComponentHarness.key(.namespace, "team")
     )

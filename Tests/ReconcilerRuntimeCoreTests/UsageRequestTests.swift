@@ -27,7 +27,7 @@ private struct UsageRequester: Reconciler {
   }
 }
 
-@Suite struct `A plan that asks for usage` {
+@Suite struct `Plans that request usage` {
   private let harness = ComponentHarness()
   private let process: Process
 
@@ -43,7 +43,7 @@ private struct UsageRequester: Reconciler {
     harness.settle()
   }
 
-  @Test func `asks once, gets each answer once, and finds its memory again`() {
+  @Test func `usage is requested once, each response is delivered once, and memory is kept`() {
     harness.setDesiredCount(1)
     harness.settle()
     #expect(process.tickets.count == 1)
@@ -53,7 +53,7 @@ private struct UsageRequester: Reconciler {
     #expect(counts == ["1", "2"])
   }
 
-  @Test func `keeps the answer and not the memory when its write is refused`() {
+  @Test func `a rejected write keeps the usage response but discards the new memory`() {
     process.rejection = { if case .txn = $0 { .permissionDenied } else { nil } }
     respond(0)
     process.rejection = { _ in nil }
@@ -61,7 +61,7 @@ private struct UsageRequester: Reconciler {
     #expect(counts == ["1"])
   }
 
-  @Test func `gets no answer of an earlier term`() {
+  @Test func `a usage response from an earlier leadership term is not delivered`() {
     process.isPaused = true
     harness.advance(.seconds(30))
     process.isPaused = false

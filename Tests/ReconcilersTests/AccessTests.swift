@@ -7,7 +7,7 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `The roles that every cluster begins with` {
+@Suite struct `Default RBAC roles` {
   private func role(_ world: World, _ name: String) throws -> StoredObject {
     try #require(world.store[ObjectKey(.clusterRole, name: name)])
   }
@@ -19,7 +19,7 @@ import Testing
     return world
   }
 
-  @Test func `are made once, marked as the defaults`() throws {
+  @Test func `the roles are created once and marked as defaults`() throws {
     let world = world()
     #expect(world.store.objects(.clusterRole).count == 68)
     #expect(world.store.objects(.clusterRoleBinding).count == 48)
@@ -55,7 +55,7 @@ import Testing
   }
 
   @Test(arguments: ["clusterroles", "roles", "clusterrolebindings", "rolebindings"])
-  func `are those of a fresh Kubernetes`(_ file: String) throws {
+  func `the roles match those of a new Kubernetes cluster`(_ file: String) throws {
     let policy = BootstrapPolicy.kubernetes
     let own = (policy.roles + policy.bindings).filter { $0.key.kind.plural == file }
     let expected = try FreshCluster.objects(file)
@@ -120,7 +120,7 @@ import Testing
     return found
   }
 
-  @Test func `are valid for whoever writes them`() throws {
+  @Test func `the roles and bindings pass validation`() throws {
     var context = PlanContext(now: WallTime(milliseconds: 0), random: PRNG(seed: 1))
     let registry = ObjectRegistry(writer: "test")
     let policy = BootstrapPolicy.kubernetes
@@ -141,7 +141,7 @@ import Testing
     }
   }
 
-  @Test func `get back what they lack when it starts anew, and keep what was added`() throws {
+  @Test func `a restart restores missing rules and keeps added ones`() throws {
     var world = world()
     let key = ObjectKey(.clusterRole, name: "system:public-info-viewer")
     let added: JSONValue = ["nonResourceURLs": ["/mine"], "verbs": ["get"]]
@@ -173,7 +173,7 @@ import Testing
     #expect(again == .nothing || again.steps.isEmpty)
   }
 
-  @Test func `keep the role for metrics when a bundle that has it too is deleted`() throws {
+  @Test func `the metrics role survives the deletion of a bundle that also contains it`() throws {
     var world = world()
     let before = try role(world, "system:aggregated-metrics-reader")
     world.delete(try #require(before.objectKey))
@@ -182,7 +182,7 @@ import Testing
     #expect(after.meta.uid != before.meta.uid && after.json["rules"] == before.json["rules"])
   }
 
-  @Test func `gather view into edit into admin`() throws {
+  @Test func `view is aggregated into edit, and edit into admin`() throws {
     var world = world([RoleAggregation()])
     func allows(_ role: String, _ verb: String, _ resource: String) throws -> Bool {
       let rules = PolicyRule.rules(of: try self.role(world, role).json)
@@ -207,7 +207,7 @@ import Testing
     #expect(try !allows("view", "list", "widgets") && !allows("admin", "list", "widgets"))
   }
 
-  @Test func `selectors that cannot be read gather nothing`() throws {
+  @Test func `malformed selectors aggregate nothing`() throws {
     var view = ClusterView()
     for rule in [1, [], ["clusterRoleSelectors": [1, ["matchLabels": 1]]]] as [JSONValue] {
       let role = StoredObject.of([
@@ -228,7 +228,7 @@ import Testing
     "apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "w"],
   ]
 
-  @Test func `has a service account and the root certificates, as long as it lives`() throws {
+  @Test func `every namespace has a service account and the root certificates`() throws {
     var world = World([
       ServiceAccountReconciler(), RootCertificatePublisher(certificates: "PEM"),
     ])
@@ -251,7 +251,7 @@ import Testing
     #expect(world.rejections.isEmpty)
   }
 
-  @Test func `is told no certificates that nobody knows`() throws {
+  @Test func `no root certificates are published if none are configured`() throws {
     var world = World([RootCertificatePublisher(certificates: "")])
     world.create(Self.namespace)
     world.runUntilIdle()

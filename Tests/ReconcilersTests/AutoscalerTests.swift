@@ -95,7 +95,7 @@ struct AutoscaledWorld {
   }
 }
 
-@Suite struct `An autoscaler` {
+@Suite struct `The horizontal pod autoscaler` {
   private static let external: JSONValue = [
     "type": "External",
     "external": ["metric": ["name": "queue"], "target": ["type": "Value", "value": "1"]],
@@ -106,7 +106,7 @@ struct AutoscaledWorld {
   }
 
   @Test(arguments: ScaleTarget.kinds)
-  func `follows a doubled load at once, and a falling one after five minutes`(kind: Kind) {
+  func `the autoscaler scales up immediately, and down after five minutes`(kind: Kind) {
     var cluster = AutoscaledWorld(kind, replicas: 3)
     #expect(cluster.run([150, 165, 300, 300]) == [3, 3, 6, 6])
     let revision = cluster.world.revision
@@ -119,7 +119,7 @@ struct AutoscaledWorld {
   }
 
   @Test(arguments: 1...4 as ClosedRange<UInt64>)
-  func `ends the same when it is stopped after each write, and shrinks no sooner`(seed: UInt64) {
+  func `restarts after each write give the same result, and no earlier scale-down`(seed: UInt64) {
     var cluster = AutoscaledWorld(replicas: 3, seed: seed)
     cluster.world.restartsAfterEachWrite = true
     #expect(cluster.run([150, 300, 300] + periods(19, 90)) == [3] + periods(21, 6))
@@ -127,7 +127,7 @@ struct AutoscaledWorld {
     #expect(cluster.events == ["SuccessfulRescale", "SuccessfulRescale"])
   }
 
-  @Test func `keeps to its behaviour and its bounds`() {
+  @Test func `the autoscaler respects its behavior and its replica limits`() {
     let two: JSONValue = ["type": "Pods", "value": 2, "periodSeconds": 30]
     let quarter: JSONValue = ["type": "Percent", "value": 25, "periodSeconds": 30]
     func up(_ rules: JSONValue) -> JSONValue { ["behavior": ["scaleUp": rules]] }
@@ -160,7 +160,7 @@ struct AutoscaledWorld {
     }
   }
 
-  @Test func `takes the highest of its metrics, and only grows while one fails`() {
+  @Test func `the highest metric wins, and a failing metric allows only scale-up`() {
     let memory = AutoscaledWorld.metric(
       "memory", ["type": "AverageValue", "averageValue": "512Ki"])
     var both = AutoscaledWorld(replicas: 2, ["metrics": [AutoscaledWorld.halfOfRequest, memory]])
@@ -177,7 +177,7 @@ struct AutoscaledWorld {
       ])
   }
 
-  @Test func `leaves pods alone that another one goes by, and says when its target is gone`() {
+  @Test func `the autoscaler ignores pods shared with another one, and reports a missing target`() {
     var cluster = AutoscaledWorld(replicas: 2)
     cluster.run([100])
     cluster.addAutoscaler("rival")

@@ -71,7 +71,7 @@ extension StorageScene {
     #expect(scene.attachedNodes.isEmpty && scene.usingNodes.isEmpty)
   }
 
-  @Test func `a silent node keeps its volume until it is out of service`() {
+  @Test func `an unresponsive node keeps its volume until it is out of service`() {
     var scene = Scene(accessMode: "ReadWriteOnce")
     scene.create([Scene.pod("old", on: "n1")])
     scene.attach()

@@ -62,7 +62,7 @@ import Testing
     ]
   }
 
-  @Test func `are read as OpenSSL wrote them`() throws {
+  @Test func `requests are parsed as OpenSSL wrote them`() throws {
     let user = try #require(RequestedNames(pem: Bytes(Samples.user.replacing("\n", with: "\r\n"))))
     #expect(user.commonName == "ada" && user.organizations == ["dev", "ops"])
     #expect(user.subject.map(\.text) == ["dev", "ops", "x", "first", "ada"])
@@ -70,7 +70,7 @@ import Testing
     #expect(serving.alternativeNames.map(\.value) == ["n1", "N2", Bytes([192, 0, 2, 1])])
   }
 
-  @Test func `are read or refused whatever their bytes`() throws {
+  @Test func `any bytes are either parsed or rejected`() throws {
     let der = try #require(RequestedNames(pem: Bytes(Samples.serving))).der.array
     func isRead(_ der: [UInt8]) -> Bool {
       let text = Base64.encode(Bytes(der))
@@ -87,7 +87,7 @@ import Testing
     #expect(read > 200 && read < 1800)
   }
 
-  @Test func `are signed only within their signer's rules`() throws {
+  @Test func `a request is signed only within its signer's rules`() throws {
     let (user, node) = (
       Samples.object(Samples.user, .client), Samples.object(Samples.node, .nodeClient)
     )
@@ -119,7 +119,7 @@ import Testing
     }
   }
 
-  @Test func `last as long as they ask, and a year at most`() throws {
+  @Test func `a certificate has the requested duration, and at most a year`() throws {
     let year: Int64 = 365 * 86_400
     let rows: [(asked: Int64?, end: Int64)] = [
       (600, 600), (86_400, 86_100), (nil, year - 300), (2 * year, year - 300),
@@ -134,7 +134,7 @@ import Testing
     }
   }
 
-  @Test func `of nodes are approved as far as RBAC says`() throws {
+  @Test func `a node's request is approved if RBAC allows it`() throws {
     let own = Samples.object(Samples.node, .nodeClient)
     let foreign = own.setting(["spec", "username"], "system:node:n2")
     let rows: [(JSONValue, right: String, isIssued: Bool)] = [
@@ -156,7 +156,7 @@ import Testing
     }
   }
 
-  @Test func `go an hour after they are settled, and else after a day`() throws {
+  @Test func `a request is deleted an hour after its decision, and otherwise after a day`() throws {
     let user = Samples.object(Samples.user, .client)
     let rows: [(JSONValue, [String], seconds: Int64)] = [
       (user, ["Approved"], 3600), (user, ["Denied"], 3600), (user, [], 86_400),
@@ -173,7 +173,7 @@ import Testing
     }
   }
 
-  @Test func `keep their decision and their certificate`() throws {
+  @Test func `a request's decision and certificate cannot be changed`() throws {
     var pending = try world([Samples.object(Samples.user, .client)], decided: [])
     pending.edit(key, ["status", "conditions"], [["type": "Approved", "status": "True"]])
     #expect(request(in: pending).conditions == [])

@@ -13,7 +13,7 @@ import Testing
     ])
   }
 
-  @Test func `they are found by namespace, until one controls them`() {
+  @Test func `objects are found by namespace until they get a controller`() {
     let plain: JSONValue = [["uid": "u", "kind": "ReplicaSet", "controller": false]]
     let controlled: JSONValue = [["uid": "u", "kind": "ReplicaSet", "controller": true]]
     var view = ClusterView([

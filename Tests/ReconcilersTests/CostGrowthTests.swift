@@ -106,7 +106,7 @@ import Testing
     return costs
   }
 
-  @Test func `for a free volume among pending claims`() throws {
+  @Test func `the cost of a free volume does not grow with the pending claims`() throws {
     let visits = try [20, 200].map { claims in
       var cluster = try Cluster(applications: 0)
       let spec: JSONValue = ["accessModes": ["ReadWriteOnce"], "storageClassName": "static"]
@@ -134,7 +134,7 @@ import Testing
     #expect(visits[1] * 10 <= visits[0] * 13, "\(visits)")
   }
 
-  @Test func `for a claim among free volumes`() throws {
+  @Test func `the cost of a claim does not grow with the free volumes`() throws {
     let visits = try [40, 400].map { volumes in
       var cluster = try Cluster(applications: 0)
       let spec: JSONValue = ["accessModes": ["ReadWriteOnce"], "storageClassName": "static"]
@@ -159,7 +159,7 @@ import Testing
     #expect(visits[1] * 10 <= visits[0] * 13, "\(visits)")
   }
 
-  @Test func `in objects visited and bytes written`() throws {
+  @Test func `the objects visited and bytes written do not grow with the namespace`() throws {
     for (small, large) in zip(try costs(applications: 20), try costs(applications: 200)) {
       #expect(small.cost.writtenBytes > 0 && (small.cost.visits > 0 || small.change == "configure"))
       #expect(large.cost.visits * 10 <= small.cost.visits * 13, "\(small) \(large)")

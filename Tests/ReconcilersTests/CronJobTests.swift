@@ -20,7 +20,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func `starts and removes Jobs as its policies say`(restarting: Bool) {
+  func `a CronJob creates and deletes Jobs according to its policies`(restarting: Bool) {
     let (first, hour) = (BatchWorld.Move.pass(40), BatchWorld.Move.pass(3600))
     let forbid = #", "concurrencyPolicy": "Forbid""#
     let deadline = #", "startingDeadlineSeconds": 10"#
@@ -50,7 +50,7 @@ import Testing
     }
   }
 
-  @Test func `says once that its day never comes`() {
+  @Test func `a schedule that never fires is reported once`() {
     var scene = BatchWorld(.cronJob, #""schedule": "0 0 30 2 *""#)
     scene.play([.pass(60), .pass(60)])
     #expect(scene.reasons == ["InvalidSchedule"])
@@ -58,14 +58,14 @@ import Testing
 
   /// Older Kubernetes versions gave up permanently after 100 missed starts.
   @Test(arguments: [5, 36_500] as [Int64])
-  func `runs once after days or a century of downtime, and goes on`(days: Int64) {
+  func `a CronJob runs once after days or a century of downtime, and then continues`(days: Int64) {
     var scene = BatchWorld(.cronJob, #""schedule": "* * * * *""#)
     scene.play([.pass(days * 86_400), .pass(40)])
     #expect(jobs(scene) == "14:13* 14:14*")
     #expect(scene.reasons == ["SuccessfulCreate", "TooManyMissedTimes", "SuccessfulCreate"])
   }
 
-  @Test func `recovers from a schedule time in the future, but tolerates clock skew`() {
+  @Test func `a CronJob recovers from a future schedule time, but tolerates clock skew`() {
     for (ahead, expected, warnings) in [(86_400, "14:14*", 1), (240, "", 0)] {
       var scene = BatchWorld(.cronJob, #""schedule": "* * * * *""#)
       guard let stored = scene.world.store[scene.key], let now = stored.meta.creationTime else {
@@ -89,7 +89,8 @@ import Testing
     scene.world.create(BatchWorld.manifest(.job, "").setting(["metadata"], meta))
   }
 
-  @Test func `waits for its own Job, not for one made by hand, and says each once`() throws {
+  @Test func `a CronJob waits for its own Job but not a manual one, and reports each once`() throws
+  {
     var scene = BatchWorld(.cronJob, Self.hourly + #", "concurrencyPolicy": "Forbid""#)
     try createManualJob("manual", in: &scene)
     scene.play([.pass(1), .pass(39), .pass(3600), .pass(60), .exit(0)])
@@ -102,7 +103,7 @@ import Testing
       ])
   }
 
-  @Test func `warns of ten Jobs made by hand at most`() throws {
+  @Test func `a CronJob warns about at most ten manually created Jobs`() throws {
     var scene = BatchWorld(.cronJob, Self.hourly)
     for number in 0..<12 { try createManualJob("manual-\(number)", in: &scene) }
     var context = PlanContext(now: scene.world.now, random: PRNG(seed: 1))
@@ -111,7 +112,7 @@ import Testing
     #expect(plan.steps.count == 10)
   }
 
-  @Test func `does not miss the Job that it has replaced`() {
+  @Test func `a replaced Job is not reported as missing`() {
     var scene = BatchWorld(.cronJob, Self.hourly + #", "concurrencyPolicy": "Replace""#)
     scene.play([.pass(40), .pass(3600)])
     #expect(scene.reasons == ["SuccessfulCreate", "SuccessfulDelete", "SuccessfulCreate"])

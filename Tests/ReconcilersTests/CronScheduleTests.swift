@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct `Cron schedules` {
   /// Fixtures/cron/record.py found these by trying every quarter of an hour with Python's zoneinfo.
-  @Test func `start when zoneinfo says, sought forwards and backwards`() throws {
+  @Test func `start times match zoneinfo, searching both forward and backward`() throws {
     let file = URL(filePath: #filePath).appending(path: "../../../Fixtures/cron/starts.txt")
     let lines = try String(contentsOf: file.standardized, encoding: .utf8).split(separator: "\n")
     #expect(lines.count > 200)
@@ -29,7 +29,7 @@ import Testing
     }
   }
 
-  @Test func `any text is refused, or gives times on which both searches agree`() {
+  @Test func `any text is rejected, or gives times on which both searches agree`() {
     let samples = [
       "*/5 1-3,7 ? jan-dec/2 sun", "TZ=Asia/Gaza 0 0 29 2 *", "@every 1h1.5s", "@daily",
     ]

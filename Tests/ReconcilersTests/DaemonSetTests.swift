@@ -35,7 +35,7 @@ import Testing
 
   private func podSpec(_ spec: JSONValue) -> JSONValue { ["template": ["spec": spec]] }
 
-  @Test func `each node that suits has one pod`() {
+  @Test func `each eligible node has one pod`() {
     let (all, others) = ("+0c +1c +2c", "+1c +2c")
     expect(
       [:],
@@ -57,7 +57,7 @@ import Testing
     expect(podSpec(["hostNetwork": true]), first: offline, ["": all])
   }
 
-  @Test func `an update keeps to its budget`() {
+  @Test func `a rolling update respects maxUnavailable`() {
     expect(
       [:],
       [
@@ -77,7 +77,7 @@ import Testing
       ])
   }
 
-  @Test func `a change of a node wakes the set only if its fitness changes`() {
+  @Test func `a node change queues the DaemonSet only if the node's eligibility changes`() {
     let view = scene(podSpec(["nodeSelector": ["rack": "0"]]), pods: "").view
     let node = SetScene.node("0")
     let rows: [([String], JSONValue, wakes: Bool)] = [
@@ -93,7 +93,7 @@ import Testing
     }
   }
 
-  @Test func `a pod that waits for a deleted node goes`() {
+  @Test func `a pod that is pending on a deleted node is deleted`() {
     var set = SetWorld(controller, seed: 1)
     set.add(node: "3")
     set.world.runUntilIdle(nodes: false)
@@ -117,7 +117,7 @@ import Testing
   }
 
   @Test(arguments: SetWorld.seeds)
-  func `a pod that keeps failing comes back ever more slowly`(seed: UInt64) throws {
+  func `a pod that keeps failing is recreated with increasing delays`(seed: UInt64) throws {
     var set = SetWorld(controller, seed: seed)
     var delays: [Int] = []
     for lifetime: Int64 in [0, 0, 0, 0, 3600, 0] {

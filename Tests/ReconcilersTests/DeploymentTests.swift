@@ -147,7 +147,8 @@ import Testing
 
   // MARK: - A new ReplicaSet
 
-  @Test func `a template gets its ReplicaSet, with hash, revision and sizes`() throws {
+  @Test func `a new template gets a ReplicaSet with its hash, revision and replica counts`() throws
+  {
     let plan = plan([deployment(3, [(["spec", "minReadySeconds"], 5)])])
     #expect(plan.order == .sequential)
     guard case .create(.replicaSet, let set)? = plan.steps.first?.intents.first else {
@@ -209,7 +210,7 @@ import Testing
   }
 
   /// The view may be stale and miss that a pod has become ready.
-  @Test func `an old pod goes for nothing only while it is not ready`() {
+  @Test func `an old pod is removed without using the budget only while it is not ready`() {
     let unready: Changes = [
       (["status", "readyReplicas"], 0), (["status", "availableReplicas"], 0),
     ]
@@ -224,7 +225,7 @@ import Testing
   }
 
   /// Objects from earlier versions lack fields that are now defaulted.
-  @Test func `a template that was completed since asks for the same pods`() {
+  @Test func `a template equals the same template with newly defaulted fields`() {
     func template(_ reference: JSONValue) -> JSONValue {
       let item: JSONValue = ["path": "cpu", "resourceFieldRef": reference]
       return [
@@ -244,7 +245,7 @@ import Testing
     ("128Mi", "134217728", true), ("1", "1000m", true), ("0.5", "500m", true),
     ("1G", "1Gi", false), ("1", "1001m", false),
   ])
-  func `a template with the same amounts asks for the same pods`(
+  func `templates with equal quantities in different notations are equal`(
     left: String, right: String, isAlike: Bool
   ) {
     func template(_ amount: String) -> JSONValue {
@@ -254,7 +255,7 @@ import Testing
     #expect(areAlike(template(left), template(right)) == isAlike)
   }
 
-  @Test func `a name that is taken by chance raises collisionCount`() throws {
+  @Test func `a name collision increments collisionCount`() throws {
     let first = plan([deployment(3)])
     guard case .create(_, let set)? = first.steps.first?.intents.first else {
       Issue.record("no ReplicaSet")
@@ -276,7 +277,7 @@ import Testing
     #expect(other["metadata"]?["name"] != set["metadata"]?["name"])
   }
 
-  @Test func `a long name is cut so that the hash fits`() {
+  @Test func `a long name is truncated so that the hash fits`() {
     let name = String(repeating: "a", count: 253)
     let long = deployment(1, [(["metadata", "name"], .string(name))])
     var context = PlanContext(now: now, random: PRNG(seed: 1))
@@ -303,7 +304,7 @@ import Testing
       reconciler.affectedKeys(old: nil, new: orphan, in: ClusterView([deployment(3)])) == [key])
   }
 
-  @Test func `an old template that comes back is a rollback to its ReplicaSet`() {
+  @Test func `restoring an old template rolls back to its ReplicaSet`() {
     let deployment = deployment(10, [(["spec", "template"], template("v1"))])
     let plan = plan([
       deployment, set("one", "v1", 0, revision: 1), set("two", "v2", 10, revision: 2, created: 1),
@@ -319,7 +320,7 @@ import Testing
     #expect(annotations["deployment.kubernetes.io/revision-history"] == "1")
   }
 
-  @Test func `the deployment bears its newest set's revision`() {
+  @Test func `the Deployment has the revision of its newest ReplicaSet`() {
     let plan = plan([
       deployment(10), set("one", "v0", 0, revision: 1),
       set("two", "v1", 10, revision: 2, created: 1),
@@ -333,7 +334,7 @@ import Testing
     #expect(ObjectMeta(of: to).annotations["deployment.kubernetes.io/revision"] == "2")
   }
 
-  @Test func `annotations and minReadySeconds of the deployment reach its newest set`() {
+  @Test func `annotations and minReadySeconds are copied to the newest ReplicaSet`() {
     let deployment = deployment(
       10, [(["metadata", "annotations", "team"], "red"), (["spec", "minReadySeconds"], 7)])
     let plan = plan([deployment, set("one", "v1", 10, revision: 1)])
@@ -347,7 +348,7 @@ import Testing
     #expect(to["spec"]?["minReadySeconds"] == 7)
   }
 
-  @Test func `only what the limit of history allows is kept, and never a set with pods`() {
+  @Test func `ReplicaSets beyond the history limit are deleted, unless they have pods`() {
     func old(_ revision: Int64) -> StoredObject {
       set("old\(revision)", "v\(revision + 10)", 0, revision: revision, created: revision)
     }
@@ -413,7 +414,7 @@ import Testing
     #expect(sizes(plan) == ["old:40", "new:40"])
   }
 
-  @Test func `a single set takes the new number at once, also when paused`() {
+  @Test func `a single ReplicaSet is scaled immediately, even when paused`() {
     for paused: JSONValue in [true, false] {
       let deployment = deployment(
         4,
@@ -450,7 +451,7 @@ import Testing
 
   // MARK: - Status
 
-  @Test func `a complete rollout says so, and then nothing more`() throws {
+  @Test func `a complete rollout is reported once`() throws {
     let set = set("one", "v1", 10, revision: 1)
     let before = deployment(10, [(["status", "conditions"], progressing("ReplicaSetUpdated"))])
     let plan = plan([before, set] + pods(of: "one", 10))
@@ -470,7 +471,7 @@ import Testing
     #expect(self.plan([after, set] + pods(of: "one", 10)) == .nothing)
   }
 
-  @Test func `a rollout that stands still for too long is late`() {
+  @Test func `a rollout without progress exceeds its deadline`() {
     let set = set(
       "one", "v1", 10, revision: 1,
       [(["status", "availableReplicas"], 5), (["status", "readyReplicas"], 5)])
@@ -491,7 +492,7 @@ import Testing
     #expect(at(601).requeueAfter == nil)
   }
 
-  @Test func `found without a word, and no deadline no condition`() {
+  @Test func `Progressing is set for an existing ReplicaSet, and omitted without a deadline`() {
     let set = set("one", "v1", 10, revision: 1, [(["status", "availableReplicas"], 1)])
     #expect(
       condition(plan([deployment(10), set]), "Progressing")?["reason"] == "ReplicaSetUpdated")
@@ -511,7 +512,7 @@ import Testing
       (["spec"], nil), (["spec", "selector"], [:]), (["spec", "selector"], 7),
       (["spec", "template"], nil), (["spec", "template", "metadata", "labels"], ["app": "x"]),
     ] as [([String], JSONValue?)])
-  func `a nonsense object is left alone`(path: [String], value: JSONValue?) {
+  func `a malformed Deployment is ignored`(path: [String], value: JSONValue?) {
     #expect(plan([deployment(3, [(path, value)])]) == .nothing)
   }
 }

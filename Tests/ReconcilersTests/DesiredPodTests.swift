@@ -22,7 +22,7 @@ import Testing
     return scenario.view[.desiredPod(node: "n1", uid: "uid-" + pod)]?.json[member]
   }
 
-  @Test func `services are those with an address when the pod is first told`() {
+  @Test func `a desired pod lists the Services that have an address when it is first written`() {
     var scenario = NodeScenario([Dispatcher()])
     let https: JSONValue = [["name": "https", "port": 443, "protocol": "TCP"]]
     let dns: JSONValue = ["clusterIP": "10.96.0.7", "ports": [["port": 53, "protocol": "UDP"]]]
@@ -64,7 +64,8 @@ import Testing
     #expect(desiredField("services", &scenario)?["s17"] == ["10.96.0.7", [80, "TCP"]])
   }
 
-  @Test func `the class process is made, and its handler is told for good`() throws {
+  @Test func `the RuntimeClass process is created, and a pod keeps its handler permanently`() throws
+  {
     var scenario = NodeScenario([Dispatcher()])
     scenario.put(podObject("p", node: "n1", spec: ["runtimeClassName": "process"]))
     #expect(desiredField("runtimeHandler", &scenario) == nil)
@@ -78,7 +79,7 @@ import Testing
     #expect(desiredField("runtimeHandler", &scenario) == "process")
   }
 
-  @Test func `a claim is told once it and a volume of this node name each other`() {
+  @Test func `a claim is added to the desired pod once it is bound to a volume of its node`() {
     var scenario = NodeScenario([Dispatcher()])
     func expect(_ message: String) {
       let problem = desiredField("claims", &scenario)?["c"]?["problem"]?.string ?? ""
@@ -110,7 +111,7 @@ import Testing
     }
   }
 
-  @Test func `more claims than a Txn can compare are told in several`() {
+  @Test func `more claims than one transaction can compare are added in several`() {
     var scenario = NodeScenario([Dispatcher()])
     let volumes = (0..<140).map {
       ["persistentVolumeClaim": ["claimName": .string("c\($0)")]] as JSONValue

@@ -64,7 +64,7 @@ import Testing
     return results.map(\.device)
   }
 
-  @Test(arguments: 1...20) mutating func `gives no device to two pods`(seed: Int) throws {
+  @Test(arguments: 1...20) mutating func `no device is allocated to two pods`(seed: Int) throws {
     var random = PRNG(seed: UInt64(seed))
     for node in ["n1", "n2"] { try offer((0..<4).map { device("\(node)-\($0)") }, on: node) }
     var counts: [String: Int] = [:]
@@ -84,13 +84,13 @@ import Testing
     }
   }
 
-  @Test mutating func `revises a choice that leaves a constraint unsatisfied`() throws {
+  @Test mutating func `the allocator backtracks when a choice violates a constraint`() throws {
     try offer([device("a", bus: 1), device("b", bus: 2), device("c", bus: 2)])
     try submit("p", [request("x"), request("y")], constraints: [["matchAttribute": "a.test/bus"]])
     #expect(devices(of: "p") == ["b", "c"])
   }
 
-  @Test mutating func `takes the first alternative that is available`() throws {
+  @Test mutating func `the allocator uses the first available alternative`() throws {
     try offer([device("a"), device("b")])
     let options: [JSONValue] = [
       ["name": "three", "deviceClassName": "any", "count": 3],
@@ -100,7 +100,7 @@ import Testing
     #expect(devices(of: "p") == ["a", "b"])
   }
 
-  @Test mutating func `needs a toleration for a tainted device`() throws {
+  @Test mutating func `a tainted device needs a toleration`() throws {
     try offer([device("a").setting(["taints"], [["key": "hot", "effect": "NoSchedule"]])])
     try submit("p", [request()])
     #expect(devices(of: "p") == [])
@@ -108,7 +108,7 @@ import Testing
     #expect(devices(of: "q") == ["a"])
   }
 
-  @Test mutating func `waits for all slices of a pool`() throws {
+  @Test mutating func `the allocator waits for all slices of a pool`() throws {
     try offer([device("a")], slices: 2)
     try submit("p", [request()])
     #expect(devices(of: "p") == [])

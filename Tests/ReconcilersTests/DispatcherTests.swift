@@ -6,12 +6,13 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `What nodes are told` {
+@Suite struct `Dispatching pods to nodes` {
   private let dispatcher = Dispatcher()
   private let desiredKey = StoreKey.desiredPod(node: "n1", uid: "uid-p")
   private let podKey = ObjectKey(.pod, namespace: "default", name: "p")
 
-  @Test func `a bound pod is told to its node, guarded by the pod and its namespace`() throws {
+  @Test func `a bound pod is dispatched to its node, guarded by the pod and its namespace`() throws
+  {
     var scenario = NodeScenario()
     scenario.put(podObject("p", node: "n1"))
     let pod = try #require(scenario.pod("p"))
@@ -27,7 +28,7 @@ import Testing
     #expect(scenario.plan(dispatcher, .key(desiredKey)) == .nothing)
   }
 
-  @Test func `only what the node needs is told`() {
+  @Test func `a desired pod contains only the fields that the node needs`() {
     let meta: JSONValue = [
       "labels": ["a": "b"], "generation": 3, "managedFields": [["manager": "kubectl"]],
       "annotations": [
@@ -51,7 +52,7 @@ import Testing
       ])
   }
 
-  @Test func `a pod's origin is told, but not again once an older version has removed it`() {
+  @Test func `a pod's origin is dispatched, but not again after an older version removed it`() {
     let owner = OwnerReference(apiVersion: "batch/v1", kind: "Job", name: "sum", uid: "uid-sum")
     var scenario = NodeScenario([dispatcher])
     scenario.put(podObject("p", node: "n1", meta: ["ownerReferences": [owner.view.value]]))
@@ -66,7 +67,7 @@ import Testing
   }
 
   /// Like the kubelet, the node rejects a pod that does not select it, so it needs its labels.
-  @Test func `a pod that chooses its nodes is told with the node's labels`() throws {
+  @Test func `a pod with a node selector is dispatched with the node's labels`() throws {
     var scenario = NodeScenario([dispatcher])
     let labels: JSONValue = ["disk": "hdd"]
     scenario.put(nodeObject("n1", labels: labels))
@@ -86,7 +87,7 @@ import Testing
   }
 
   /// The store lets a node read exactly the objects for which it has a grant.
-  @Test func `a node may read what its pods' variables come from, as long as it has them`() throws {
+  @Test func `a node may read the sources of its pods' variables while it has those pods`() throws {
     var scenario = NodeScenario([dispatcher])
     let variables: JSONValue = [
       "containers": [
@@ -117,7 +118,7 @@ import Testing
     #expect(scenario.view[settings] == nil && scenario.view[secret] == nil)
   }
 
-  @Test func `a status that changes tells the node nothing`() throws {
+  @Test func `a status change does not update the desired pod`() throws {
     var scenario = NodeScenario([dispatcher])
     scenario.put(podObject("p", node: "n1"))
     scenario.runUntilIdle()
@@ -127,7 +128,7 @@ import Testing
     #expect(scenario.view[desiredKey]?.modRevision == first.modRevision)
   }
 
-  @Test func `a deletion is carried to the node with its grace`() throws {
+  @Test func `a deletion is dispatched to the node with its grace period`() throws {
     var scenario = NodeScenario([dispatcher])
     scenario.put(podObject("p", node: "n1"))
     scenario.runUntilIdle()
@@ -138,7 +139,7 @@ import Testing
     #expect(desired.meta.isBeingDeleted && desired.meta.deletionGraceSeconds == 7)
   }
 
-  @Test func `a pod that is gone is taken from its node`() throws {
+  @Test func `a deleted pod is removed from its node`() throws {
     var scenario = NodeScenario([dispatcher])
     scenario.put(podObject("p", node: "n1"))
     scenario.runUntilIdle()
@@ -149,7 +150,7 @@ import Testing
     #expect(scenario.view[desiredKey] == nil)
   }
 
-  @Test func `another pod of the same name is another pod`() throws {
+  @Test func `a new pod with the same name is treated as a different pod`() throws {
     var scenario = NodeScenario([dispatcher])
     scenario.put(podObject("p", node: "n1"))
     scenario.runUntilIdle()
@@ -178,13 +179,13 @@ import Testing
     }
   }
 
-  @Test func `a pod that ended before its node heard of it does not begin`() {
+  @Test func `a pod that terminated before it was dispatched is not started`() {
     var scenario = NodeScenario()
     scenario.put(podObject("p", node: "n1", status: ["phase": "Failed"]))
     #expect(scenario.plan(dispatcher, .key(desiredKey)) == .nothing)
   }
 
-  @Test func `a pod that ended stays with its node until it is deleted`() throws {
+  @Test func `a terminated pod stays on its node until it is deleted`() throws {
     var scenario = NodeScenario([dispatcher])
     scenario.put(podObject("p", node: "n1"))
     scenario.runUntilIdle()
@@ -194,14 +195,14 @@ import Testing
   }
 
   @Test(arguments: ["", "a/b", "a/desired/pods/x"])
-  func `a node's name never leads to other keys`(_ node: String) {
+  func `a node name cannot address other keys`(_ node: String) {
     var scenario = NodeScenario([dispatcher])
     scenario.put(podObject("p", node: node))
     scenario.runUntilIdle()
     #expect(scenario.committed.isEmpty)
   }
 
-  @Test func `a pod without a uid is told to nobody`() {
+  @Test func `a pod without a UID is not dispatched`() {
     var scenario = NodeScenario([dispatcher])
     scenario.put(podObject("p", node: "n1", meta: ["uid": ""]))
     scenario.runUntilIdle()

@@ -57,7 +57,7 @@ import Testing
     try VoluntaryEviction.step(evicting: pod, in: world.store, at: world.now)
   }
 
-  @Test func `counts by its controllers' scales, and rounds percentages up`() {
+  @Test func `a budget counts its controllers' scales, and rounds percentages up`() {
     let rows: [(JSONValue, [Kind], [Int64])] = [
       (["minAvailable": 2], [.deployment], [5, 2, 5, 3]),
       (["minAvailable": 7], [.deployment], [5, 7, 5, 0]),
@@ -73,7 +73,7 @@ import Testing
     }
   }
 
-  @Test func `follows a Deployment's scale and not its surge`() {
+  @Test func `a budget uses a Deployment's replica count, not its surge`() {
     var world = world(["maxUnavailable": 1])
     let web = ObjectKey(.deployment, namespace: "a", name: "web")
     world.edit(web, ["spec", "template", "spec", "containers"], [["name": "c", "image": "j"]])
@@ -84,7 +84,7 @@ import Testing
     #expect(counts(world) == [3, 2, 3, 1])
   }
 
-  @Test func `allows nothing while a pod's controller has no scale`() throws {
+  @Test func `a budget allows no disruption while a pod's controller has no scale`() throws {
     let rows: [(Kind, String)] = [
       (.job, "jobs.batch does not implement the scale subresource"),
       (.replicaSet, "found no controllers for pod \"odd\""),
@@ -112,7 +112,7 @@ import Testing
     }
   }
 
-  @Test func `waits two minutes for a listed pod to be deleted`() {
+  @Test func `a pod in disruptedPods counts as healthy again after two minutes`() {
     var world = world(["maxUnavailable": 1], of: [.statefulSet])
     world.edit(key, ["status", "disruptedPods", "web-0"], .string(world.now.rfc3339))
     for (seconds, healthy) in [(119, 4), (1, 5)] as [(Int64, Int64)] {
@@ -122,7 +122,7 @@ import Testing
     }
   }
 
-  @Test func `holds although its status and the evicting view are out of date`() throws {
+  @Test func `a budget is enforced even if its status and the evicting view are stale`() throws {
     var world = world(["maxUnavailable": 1])
     let pods = Array(world.store.objects(.pod))
     var context = PlanContext(now: world.now, random: PRNG(seed: 1))
@@ -138,8 +138,7 @@ import Testing
     }
   }
 
-  @Test func `comes back after evictions, although its reconciler stops after every write`() throws
-  {
+  @Test func `a budget recovers after evictions, even with a restart after every write`() throws {
     for seed in UInt64(1)...4 {
       var world = world(["maxUnavailable": 2], of: [.statefulSet], seed: seed)
       let pods = Array(world.store.objects(.pod))

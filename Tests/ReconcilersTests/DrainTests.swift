@@ -69,7 +69,9 @@ import Testing
   }
 
   @Test(arguments: UInt64(1)...8)
-  func `ends when the last proxy holds the records without it`(seed: UInt64) throws {
+  func `a drain ends when the last proxy has applied the records without the pod`(seed: UInt64)
+    throws
+  {
     var scenario = try afterDeletion(seed: seed)
     let revision = try #require(scenario.view[request]).modRevision
     let web = ServiceName(namespace: "default", name: "web")
@@ -84,7 +86,7 @@ import Testing
   }
 
   @Test(arguments: [["n1", "n2"], []])
-  func `is also done for a pod that its node ends`(proxies: [String]) throws {
+  func `a pod that its node terminates is drained too`(proxies: [String]) throws {
     var scenario = serving(Options(proxies: proxies), seed: 1)
     let pod = try #require(scenario.pod("p"))
     var terminating = pod.json
@@ -104,7 +106,9 @@ import Testing
   }
 
   @Test(arguments: [["IPv6"], ["IPv4", "IPv6"]], UInt64(1)...4)
-  func `waits for the records of each family`(families: [String], seed: UInt64) throws {
+  func `a drain waits for the endpoint records of each IP family`(families: [String], seed: UInt64)
+    throws
+  {
     let addresses = families.map { $0 == "IPv4" ? "10.96.0.7" : "fd00:96::7" }
     let spec: JSONValue = [
       "ipFamilies": .strings(families), "clusterIP": .string(addresses[0]),
@@ -117,7 +121,7 @@ import Testing
     #expect(records.allSatisfy { $0.modRevision < revision })
   }
 
-  @Test func `does not wait for a proxy whose lease has ended`() throws {
+  @Test func `a drain does not wait for a proxy whose lease has expired`() throws {
     var scenario = try afterDeletion()
     acknowledge(scenario.revision, on: "n1", &scenario)
     scenario.remove(.actualProxy("n2"))
@@ -125,14 +129,14 @@ import Testing
     #expect(seconds(scenario) == nil)
   }
 
-  @Test func `leaves no key behind when the pod has not waited to the end`() throws {
+  @Test func `the drain key is removed if the pod is removed before the drain ends`() throws {
     var scenario = try afterDeletion()
     scenario.remove(try #require(scenario.pod("p")).key)
     scenario.runUntilIdle()
     #expect(scenario.view[request] == nil)
   }
 
-  @Test func `asks no proxy before the records know, nor beyond 100 nodes`() throws {
+  @Test func `proxies are not polled before the records are updated, or above 100 nodes`() throws {
     let rows: [(setting: Options, seconds: Int64, isAsked: Bool)] = [
       (Options(hasNetworkReconciler: false), 5, false), (Options(nodes: 100), 5, true),
       (Options(nodes: 101), 1, false),
@@ -143,7 +147,7 @@ import Testing
     }
   }
 
-  @Test func `costs no wait and no write where it would spare no connection`() throws {
+  @Test func `a drain that would protect no connection causes no delay and no write`() throws {
     let settings = [
       Options(proxies: []), Options(ready: "False"), Options(service: ["selector": ["app": "db"]]),
       Options(service: ["clusterIP": "None"]), Options(service: ["publishNotReadyAddresses": true]),

@@ -69,7 +69,7 @@ import Testing
     #expect(world.store[ObjectKey(.endpoints, namespace: "a", name: "web")] != nil)
   }
 
-  @Test func `an endpoint says what its pod is`() throws {
+  @Test func `an endpoint has its pod's address and readiness`() throws {
     var world = world()
     addPod(1, to: &world)
     addPod(2, to: &world, ready: false)
@@ -89,7 +89,7 @@ import Testing
     #expect(subset["ports"] == [["protocol": "TCP", "port": 8080]])
   }
 
-  @Test func `a pod on its way out serves and is not ready`() throws {
+  @Test func `a terminating pod is serving but not ready`() throws {
     var world = world()
     addPod(1, to: &world)
     world.delete(ObjectKey(.pod, namespace: "a", name: "p1"))
@@ -98,7 +98,7 @@ import Testing
     #expect(endpoint["conditions"] == ["ready": false, "serving": true, "terminating": true])
   }
 
-  @Test func `who publishes all addresses publishes them as ready`() throws {
+  @Test func `publishNotReadyAddresses publishes unready pods as ready`() throws {
     var world = world([("publishNotReadyAddresses", true)])
     addPod(1, to: &world, ready: false)
     world.runUntilIdle(nodes: false)
@@ -106,7 +106,7 @@ import Testing
     #expect(endpoint["conditions"] == ["ready": true, "serving": false, "terminating": false])
   }
 
-  @Test func `a named port has each pod's own number`() throws {
+  @Test func `a named port resolves to each pod's own port number`() throws {
     var world = world([("ports", [["port": 80, "targetPort": "http"]])])
     addPod(1, to: &world, named: 8080)
     addPod(2, to: &world, named: 9090)
@@ -130,7 +130,7 @@ import Testing
   }
 
   @Test(arguments: 1...2 as ClosedRange<UInt64>)
-  func `no slice holds more than a hundred, and no pod is in two`(seed: UInt64) {
+  func `no slice has more than 100 endpoints, and no pod is in two slices`(seed: UInt64) {
     var world = world(seed: seed)
     for number in 0..<120 { addPod(number, to: &world) }
     world.runUntilIdle(nodes: false)
@@ -151,7 +151,7 @@ import Testing
     #expect(all.count <= slicesMax)
   }
 
-  @Test func `slices of others and services without a selector are left alone`() throws {
+  @Test func `slices of other managers and services without a selector are not modified`() throws {
     var world = world([("selector", [:])])
     world.create([
       "apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice",
@@ -169,7 +169,7 @@ import Testing
     #expect(slices(world).contains(before) && slices(world).count == 2)
   }
 
-  @Test func `the slice of a removed selector goes once another is there`() {
+  @Test func `after a selector is removed, its slice is deleted once another slice exists`() {
     var world = world()
     addPod(1, to: &world)
     world.runUntilIdle(nodes: false)
@@ -187,7 +187,7 @@ import Testing
     #expect(slices(world).map(\.meta.name) == ["mine"])
   }
 
-  @Test func `endpoints go with their service`() {
+  @Test func `Endpoints are deleted with their service`() {
     var world = world()
     addPod(1, to: &world)
     world.runUntilIdle(nodes: false)
@@ -196,7 +196,7 @@ import Testing
     #expect(world.store[ObjectKey(.endpoints, namespace: "a", name: "web")] == nil)
   }
 
-  @Test func `hand-written endpoints wait for their service, and go with it`() {
+  @Test func `manually created Endpoints wait for their service, and are deleted with it`() {
     var world = world([("selector", [:])])
     for name: JSONValue in ["web", "later"] {
       world.create([
@@ -211,7 +211,7 @@ import Testing
     #expect(world.store.objects(.endpoints).map(\.meta.name) == ["later"])
   }
 
-  @Test func `both kinds tell the hostname of a pod in the service's subdomain`() {
+  @Test func `Endpoints and slices have the hostname of a pod in the service's subdomain`() {
     var world = world()
     addPod(1, to: &world, spec: ["hostname": "db-0", "subdomain": "web"])
     world.runUntilIdle(nodes: false)
@@ -220,7 +220,7 @@ import Testing
     #expect(endpoints(slices(world).first).first?["hostname"] == "db-0")
   }
 
-  @Test func `one more pod is one more write of each kind`() {
+  @Test func `an additional pod causes one write of the Endpoints and one of a slice`() {
     var world = world()
     for number in 0..<20 { addPod(number, to: &world) }
     world.runUntilIdle(nodes: false)
@@ -232,7 +232,7 @@ import Testing
   }
 
   // kubernetes.io/docs/tasks/run-application/access-api-from-pod
-  @Test func `the service of the api server is there and comes back`() throws {
+  @Test func `the kubernetes Service is created, and recreated after its deletion`() throws {
     var world = World([KubernetesServiceReconciler()])
     world.create([
       "apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "default"], "spec": [:],

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `The answer to why for a user with few rights` {
+@Suite struct `Explanations for a user with limited permissions` {
   private var scene = WhyScene()
 
   private static func inOwnNamespace(_: Kind, _ namespace: String?) -> Bool { namespace != nil }
@@ -20,7 +20,7 @@ import Testing
     ).explain(subject)
   }
 
-  @Test mutating func `names nothing of another namespace`() throws {
+  @Test mutating func `an explanation reveals nothing from another namespace`() throws {
     scene.run(
       ["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "batch"]],
       WhyScene.workload(.deployment, "report", replicas: 2, cpu: "3")
@@ -33,13 +33,13 @@ import Testing
     #expect(!partial.sentence.contains("report") && partial.details.isEmpty)
   }
 
-  @Test mutating func `takes no hidden node for a missing one`() throws {
+  @Test mutating func `a node that the user may not read is not reported as missing`() throws {
     scene.run(WhyScene.workload(.deployment, "web", replicas: 2))
     let partial = try explain(.deployment, "web", mayList: Self.inOwnNamespace)
     #expect(partial.sentence == "deployment/web has 2 of 2 pods available.")
   }
 
-  @Test mutating func `is refused where it would be false`() {
+  @Test mutating func `an explanation is rejected if missing permissions would make it wrong`() {
     scene.run(WhyScene.workload(.deployment, "web"))
     let missing = #expect(throws: Evidence.MissingPermission.self) {
       try explain(.deployment, "web") { kind, _ in kind != .replicaSet }

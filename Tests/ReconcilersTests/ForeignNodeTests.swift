@@ -7,7 +7,7 @@ import Testing
 @testable import Reconcilers
 
 /// Nodes that a kubelet registered, and changes that other writers make to Keelson's own nodes.
-@Suite struct `Nodes and those who write them` {
+@Suite struct `Nodes with other writers` {
   private let lease = StoreKey.object(
     ObjectKey(.lease, namespace: "kube-node-lease", name: "k1"))
 
@@ -61,7 +61,7 @@ import Testing
     #expect(scenario.node("k1")?.json == before)
   }
 
-  @Test func `a kubelet that stops renewing is silent after 50 s, and heard when it goes on`()
+  @Test func `a kubelet is unresponsive 50 s after its last renewal, and recovers on the next`()
     throws
   {
     var scenario = scenario()
@@ -90,7 +90,7 @@ import Testing
     #expect(scenario.node("k1")?.node?.taints.isEmpty == true)
   }
 
-  @Test func `a Node that nobody ever spoke for is given a minute`() {
+  @Test func `a Node that has never posted a status has a grace period of one minute`() {
     var scenario = scenario(posted: false)
     scenario.runUntilIdle()
     #expect(scenario.node("k1")?.condition("Ready") == nil)
@@ -100,7 +100,7 @@ import Testing
     #expect(scenario.node("k1")?.condition("Ready")?["reason"] == "NodeStatusNeverUpdated")
   }
 
-  @Test func `a clock that is wrong on the node makes it neither silent nor heard`() {
+  @Test func `a wrong clock on the node does not affect whether it counts as responsive`() {
     var view = ClusterView()
     func put(_ renewed: String, at seconds: Int64) {
       _ = view.put(
@@ -137,7 +137,7 @@ import Testing
   }
 
   /// https://kubernetes.io/docs/tasks/administer-cluster/extended-resource-node/
-  @Test func `an extended resource that is advertised stays, and can be taken away`() throws {
+  @Test func `an advertised extended resource is preserved, and can be removed`() throws {
     var scenario = ownNode()
     try patch(&scenario, "capacity") { $0["example.com/dongle"] = "4" }
     #expect(scenario.node("n1")?.json["status"]?["allocatable"]?["example.com/dongle"] == "4")
@@ -152,7 +152,8 @@ import Testing
     #expect(scenario.committed.isEmpty)
   }
 
-  @Test func `conditions, addresses, labels and notes of others stay`() throws {
+  @Test func `conditions, addresses, labels and annotations of other writers are preserved`() throws
+  {
     var scenario = ownNode()
     var json = try #require(scenario.node("n1")).json
     json.edit("metadata") { meta in
@@ -172,7 +173,7 @@ import Testing
     #expect(scenario.committed.isEmpty && scenario.node("n1")?.json == json)
   }
 
-  @Test func `a Node of an earlier version gets the labels that manifests select by`() throws {
+  @Test func `a Node from an earlier version gets the missing default labels`() throws {
     var scenario = ownNode()
     var json = try #require(scenario.node("n1")).json
     json.edit("metadata") { $0["labels"] = ["kubernetes.io/os": "plan9"] }
@@ -185,7 +186,7 @@ import Testing
       ])
   }
 
-  @Test func `every node of Keelson's own has a Lease, which is written once`() throws {
+  @Test func `every node with a Keelson agent has a Lease, which is written once`() throws {
     var scenario = NodeScenario([NodeLifecycle(), NodeLeases()])
     scenario.put([
       "apiVersion": "v1", "kind": "Namespace",

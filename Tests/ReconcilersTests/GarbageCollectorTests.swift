@@ -76,27 +76,27 @@ import Testing
 
   // MARK: - Background
 
-  @Test func `an object whose owner is there stays`() {
+  @Test func `an object whose owner exists is not deleted`() {
     let pod = Self.object("Pod", "p", owners: [Self.owner("ReplicaSet", "r")])
     #expect(plan(pod, [Self.object("ReplicaSet", "r")]) == .nothing)
     #expect(plan(Self.object("Pod", "p")) == .nothing)
   }
 
-  @Test func `an object whose owner is gone goes, if the store agrees that it is`() {
+  @Test func `an object whose owner is deleted is deleted, guarded by the owner's absence`() {
     let pod = Self.object("Pod", "p", owners: [Self.owner("ReplicaSet", "r")])
     let plan = plan(pod)
     #expect(deletion(plan) == .background)
     #expect(plan.steps.first?.guards == [.absent(key(.replicaSet, "r"))])
   }
 
-  @Test func `an owner of the same name but another uid is another object`() {
+  @Test func `an object with the owner's name but another uid is not the owner`() {
     let other = Self.object("ReplicaSet", "r", [(["metadata", "uid"], "new")])
     let plan = plan(Self.object("Pod", "p", owners: [Self.owner("ReplicaSet", "r")]), [other])
     #expect(deletion(plan) == .background)
     #expect(plan.steps.first?.guards == [.unchanged(other)])
   }
 
-  @Test func `a uid of another kind is no owner`() {
+  @Test func `an object with the owner's uid but another kind is not the owner`() {
     let pod = Self.object("Pod", "p", owners: [Self.owner("ReplicaSet", "r", uid: "u-d")])
     #expect(deletion(plan(pod, [Self.object("Deployment", "d")])) == .background)
   }
@@ -105,14 +105,14 @@ import Testing
     owner("Widget", "w", version: "example.com/v1"), owner("ReplicaSet", "z", version: "v7"),
     owner("", ""), ["uid": "x"],
   ])
-  func `owners of unknown kinds are never taken for gone`(owner: JSONValue) {
+  func `owners of unknown kinds are never treated as deleted`(owner: JSONValue) {
     #expect(plan(Self.object("Pod", "p", owners: [owner])) == .nothing)
     // If another owner is deleted, only that reference is removed.
     let both = Self.object("Pod", "p", owners: [owner, Self.owner("ReplicaSet", "r")])
     #expect(owners(plan(both)) == ObjectMeta(of: both.json).owners.dropLast().map(\.uid))
   }
 
-  @Test func `of several owners one is enough`() {
+  @Test func `one existing owner among several keeps the object`() {
     let pod = Self.object(
       "Pod", "p", owners: [Self.owner("ReplicaSet", "r"), Self.owner("ReplicaSet", "s")])
     let plan = plan(pod, [Self.object("ReplicaSet", "s")])
@@ -120,7 +120,7 @@ import Testing
     #expect(plan.steps.first?.guards == [.absent(key(.replicaSet, "r"))])
   }
 
-  @Test func `an owner in another namespace counts as gone, and that is told`() {
+  @Test func `an owner in another namespace counts as deleted, and causes an Event`() {
     let pod = Self.object("Pod", "p", owners: [Self.owner("ReplicaSet", "r")])
     let plan = plan(pod, [Self.object("ReplicaSet", "r", in: "b")])
     #expect(deletion(plan) == .background)
@@ -128,21 +128,21 @@ import Testing
     #expect(plan.steps.first?.event?.type == .warning)
   }
 
-  @Test func `an object without namespace is left alone by owners in one`() {
+  @Test func `a cluster-scoped object with a namespaced owner is not collected`() {
     let node = Self.object("Node", "n", in: nil, owners: [Self.owner("ReplicaSet", "r")])
     #expect(plan(node) == .nothing)
     let lost = Self.object("Node", "n", in: nil, owners: [Self.owner("Node", "m", version: "v1")])
     #expect(deletion(plan(lost)) == .background)
   }
 
-  @Test func `more owners than one Txn can prove go in turns`() {
+  @Test func `more deleted owners than one Txn can verify are removed in batches`() {
     let many = (0..<100).map { Self.owner("ReplicaSet", "r\($0)") }
     let plan = plan(Self.object("Pod", "p", owners: many))
     #expect(owners(plan)?.count == 68)
     #expect(plan.steps.first?.guards.count == 32)
   }
 
-  @Test func `what is on its way out already is not deleted again`() {
+  @Test func `a terminating object is not deleted again`() {
     let pod = Self.object(
       "Pod", "p", owners: [Self.owner("ReplicaSet", "r")],
       [(["metadata", "deletionTimestamp"], Self.deletionTime)])
@@ -151,7 +151,7 @@ import Testing
 
   // MARK: - Foreground
 
-  @Test func `in the foreground the dependents that block go first`() {
+  @Test func `foreground deletion deletes the blocking dependents first`() {
     let deployment = Self.object("Deployment", "d", Self.terminating("foregroundDeletion"))
     let blocking = Self.object("ReplicaSet", "r", owners: [Self.owner("Deployment", "d")])
     let free = Self.object(
@@ -170,7 +170,7 @@ import Testing
     #expect(to["metadata"]?["finalizers"] == nil)
   }
 
-  @Test func `a view that is behind does not say that no dependent is left`() {
+  @Test func `a stale view does not conclude that no dependent is left`() {
     for finalizer in ["foregroundDeletion", "orphan"] {
       let owner = Self.object("Deployment", "d", revision: 9, Self.terminating(finalizer))
       #expect(plan(owner, syncedRevision: 8) == .waiting(for: 9))
@@ -178,14 +178,14 @@ import Testing
     }
   }
 
-  @Test func `of a waiting owner and one that stays, the one that stays keeps the object`() {
+  @Test func `an object with one waiting owner and one live owner is not deleted`() {
     let waiting = Self.object("ReplicaSet", "r", Self.terminating("foregroundDeletion"))
     let pod = Self.object(
       "Pod", "p", owners: [Self.owner("ReplicaSet", "r"), Self.owner("ReplicaSet", "s")])
     #expect(owners(plan(pod, [waiting, Self.object("ReplicaSet", "s")])) == ["u-s"])
   }
 
-  @Test func `owners in a circle do not wait for each other`() {
+  @Test func `owners in a cycle do not wait for each other`() {
     let one = Self.object(
       "ReplicaSet", "one", owners: [Self.owner("ReplicaSet", "two")],
       Self.terminating("foregroundDeletion"))
@@ -204,7 +204,7 @@ import Testing
 
   // MARK: - Orphaning
 
-  @Test func `orphaning takes the owner out of each dependent, then the finalizer off`() {
+  @Test func `orphaning removes the owner from each dependent, and then the finalizer`() {
     let set = Self.object("ReplicaSet", "r", Self.terminating("orphan"))
     let pods = ["p", "q"].map {
       Self.object(
@@ -227,7 +227,7 @@ import Testing
 
   // MARK: - Keys
 
-  @Test func `who is to be planned`() {
+  @Test func `a change queues the affected owners and dependents`() {
     let set = Self.object("ReplicaSet", "r")
     let waiting = Self.object("ReplicaSet", "r", Self.terminating("foregroundDeletion"))
     let pod = Self.object("Pod", "p", owners: [Self.owner("ReplicaSet", "r")])
@@ -251,7 +251,7 @@ import Testing
   static let propagations: [DeleteOptions.Propagation] = [.background, .foreground, .orphan]
 
   @Test(arguments: 1...9 as ClosedRange<UInt64>)
-  func `a deployment goes as it was asked to, however late the views`(seed: UInt64) {
+  func `a deployment is deleted with its propagation policy, even with stale views`(seed: UInt64) {
     let propagation = Self.propagations[Int(seed) % 3]
     var world = World(
       [DeploymentReconciler(), GarbageCollector(), ReplicaSetReconciler()], seed: seed)
@@ -294,7 +294,7 @@ import Testing
   }
 
   @Test(arguments: 1...10 as ClosedRange<UInt64>)
-  func `nothing with an owner is ever removed by a view that lags`(seed: UInt64) {
+  func `a stale view never deletes an object that has an owner`(seed: UInt64) {
     var world = World([GarbageCollector(), ReplicaSetReconciler()], seed: seed)
     world.create(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "a"]])
     for number in 0..<4 {

@@ -41,7 +41,7 @@ import Testing
     #expect(scenario.view[secret]?.json["pods"] == ["uid-p"])
   }
 
-  @Test func `more sources than a Txn holds are all granted and taken back`() {
+  @Test func `grants for more sources than fit in one Txn are all created and revoked`() {
     var scenario = NodeScenario([Dispatcher()])
     let secrets = (0..<140).map { ["name": .string("s\($0)")] as JSONValue }
     scenario.put(podObject("p", node: "n1", spec: ["imagePullSecrets": .array(secrets)]))
@@ -54,7 +54,8 @@ import Testing
   }
 
   @Test(arguments: [ObjectKey(.node, name: "n1"), ObjectKey(.namespace, name: "default")])
-  func `pods do not contend for the root certificates, which stay granted`(until: ObjectKey) throws
+  func `pods do not conflict on the root certificate grant, which is retained`(until: ObjectKey)
+    throws
   {
     var scenario = NodeScenario([Dispatcher()])
     scenario.put(nodeObject("n1"))
@@ -75,7 +76,7 @@ import Testing
   }
 
   /// The previous release left grants that list only the newest pod, and sent no Services.
-  @Test func `an older dispatcher's grants are mended, and its desired values stay`() {
+  @Test func `an older dispatcher's grants are fixed, and its desired pods are unchanged`() {
     var scenario = NodeScenario([Dispatcher()])
     let spec = usesRoots.replacing("imagePullSecrets", [["name": "db"]])
     let pod = podObject("p", node: "n1", spec: spec)
@@ -98,7 +99,7 @@ import Testing
       scenario.view[roots] != nil && scenario.view[byHand] != nil && scenario.view[unused] == nil)
   }
 
-  @Test func `a copy that has not seen the newest pod cannot take its grant back`() throws {
+  @Test func `a replica that has not seen the newest pod cannot revoke its grant`() throws {
     var scenario = NodeScenario([Dispatcher()])
     scenario.put(secret, ["pods": ["gone"]])
     let late = try #require(scenario.plan(Dispatcher(), .key(secret)).steps.first)

@@ -7,7 +7,7 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `The reconciler of Ingresses` {
+@Suite struct `The Ingress reconciler` {
   private let ingress = ObjectKey(.ingress, namespace: "shop", name: "web")
   private let own = ObjectKey(IngressClasses.kind, name: "own")
 
@@ -43,7 +43,7 @@ import Testing
     world.edit(own, ["metadata", "annotations"], [IngressClasses.nodeSelector: .string(text)])
   }
 
-  @Test func `records follow the class and the nodes, however late it sees them`() {
+  @Test func `records follow changes of the class and the nodes, even with stale views`() {
     for seed in 1...20 as ClosedRange<UInt64> {
       var world = world(seed: seed)
       for selector in ["name=n1", "", "name=n2"] {
@@ -58,7 +58,7 @@ import Testing
     }
   }
 
-  @Test func `a mistyped selector moves no record, and each fault is told once`() {
+  @Test func `an invalid node selector moves no record, and each fault is reported once`() {
     var world = world()
     world.runUntilIdle()
     select("name=n1", &world)
@@ -69,7 +69,7 @@ import Testing
     #expect(world.store.objects(.event).count == eventCount + 1)
   }
 
-  @Test func `an Ingress without a class is served only by the default one`() {
+  @Test func `an Ingress without a class is served only by the default class`() {
     var world = world()
     world.edit(ingress, ["spec", "ingressClassName"], nil)
     #expect(nodesWithRecord(&world) == [])
@@ -77,7 +77,7 @@ import Testing
     #expect(nodesWithRecord(&world) == ["n1", "n2"])
   }
 
-  @Test func `the status that another controller has written stays`() throws {
+  @Test func `a status that another controller has written is preserved`() throws {
     var world = world()
     world.create(object(ObjectKey(own.kind, name: "other"), spec: ["controller": "a.test/other"]))
     world.runUntilIdle()

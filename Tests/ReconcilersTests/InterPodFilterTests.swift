@@ -5,7 +5,7 @@ import Testing
 @testable import Reconcilers
 
 /// Kubernetes' documentation, "Assigning Pods to Nodes" and "Pod Topology Spread Constraints".
-@Suite struct `Pods beside pods` {
+@Suite struct `Inter-pod affinity and topology spread` {
   private static let key = "topology.kubernetes.io/zone"
 
   /// Nodes a1, a2 in zone a, b1 in zone b, and one in no zone.
@@ -43,12 +43,12 @@ import Testing
 
   private func labelled(_ app: JSONValue) -> JSONValue { ["labels": ["app": app]] }
 
-  @Test func `a pod goes where the pods are that it wants to be near`() {
+  @Test func `a pod with pod affinity is scheduled in the domain of a matching pod`() {
     let database = podObject("db", node: "b1", meta: labelled("db"))
     #expect(node(scenario([database, podObject("p", spec: term("podAffinity"))])) == "b1")
   }
 
-  @Test func `without such a pod it waits, until one comes`() {
+  @Test func `a pod with pod affinity stays pending until a matching pod exists`() {
     var scenario = scenario([podObject("p", spec: term("podAffinity"))])
     #expect(
       message(scenario) == "0/4 nodes are available: 4 node(s) didn't match pod affinity rules.")
@@ -57,7 +57,7 @@ import Testing
     #expect(node(scenario) == "b1")
   }
 
-  @Test func `the first of pods that want each other near may begin`() {
+  @Test func `the first of several pods with affinity to each other can be scheduled`() {
     let spec = term("podAffinity", app: "web")
     let pods = (1...3).map { podObject("p\($0)", meta: labelled("web"), spec: spec) }
     let scenario = scenario(pods)
@@ -65,7 +65,7 @@ import Testing
     #expect(zones == ["a"] || zones == ["b"])
   }
 
-  @Test func `a pod goes where none is that it wants to be apart from`() {
+  @Test func `a pod with anti-affinity is scheduled in a domain without matching pods`() {
     let databases = [
       podObject("db1", node: "a1", meta: labelled("db")),
       podObject("db2", node: "none", meta: labelled("db")),
@@ -80,7 +80,7 @@ import Testing
         == "0/3 nodes are available: 3 node(s) didn't match pod anti-affinity rules.")
   }
 
-  @Test func `pods that want others away keep them away`() {
+  @Test func `the anti-affinity of existing pods excludes their domains`() {
     let spec = term("podAntiAffinity", app: "web")
     let antiAffinePod = podObject("db", node: "a1", meta: labelled("db"), spec: spec)
     let other = podObject("db2", node: "b1", meta: labelled("db"), spec: spec)
@@ -92,7 +92,7 @@ import Testing
         == "0/3 nodes are available: 3 node(s) didn't satisfy existing pods anti-affinity rules.")
   }
 
-  @Test func `replicas that want each other away get a node each, in one plan`() {
+  @Test func `replicas with anti-affinity to each other get one node each, in one plan`() {
     let nodes = (1...3).map { nodeObject("n\($0)", labels: ["host": .string("n\($0)")]) }
     let spec = term("podAntiAffinity", app: "web", key: "host")
     let pods = (1...4).map { podObject("p\($0)", meta: labelled("web"), spec: spec) }
@@ -101,7 +101,7 @@ import Testing
     #expect(placed.filter { !$0.isEmpty }.sorted() == ["n1", "n2", "n3"])
   }
 
-  @Test func `only pods of the named namespaces count`() {
+  @Test func `an affinity term only matches pods in its namespaces`() {
     let database = podObject("db", node: "b1", meta: labelled("db").replacing("namespace", "other"))
     let here = podObject("p", spec: term("podAntiAffinity"))
     let there = podObject(
@@ -125,14 +125,14 @@ import Testing
     return ["topologySpreadConstraints": [constraint]]
   }
 
-  @Test func `no zone gets more than one pod above another`() {
+  @Test func `no zone gets more than one pod more than another`() {
     let pods = (1...6).map { podObject("p\($0)", meta: labelled("web"), spec: spread()) }
     let scenario = scenario(pods)
     let zones = (1...6).map { node(scenario, "p\($0)").prefix(1) }
     #expect(zones.count { $0 == "a" } == 3 && zones.count { $0 == "b" } == 3)
   }
 
-  @Test func `a full zone holds the others back`() {
+  @Test func `a zone without capacity limits the pods in the other zones`() {
     let zoned = [
       nodeObject("a1", labels: ["topology.kubernetes.io/zone": "a"]),
       nodeObject("b1", pods: "0", labels: ["topology.kubernetes.io/zone": "b"]), nodeObject("none"),
@@ -150,7 +150,7 @@ import Testing
     #expect(!node(scenario([first, podObject("p", meta: labelled("web"), spec: anyway)])).isEmpty)
   }
 
-  @Test func `with fewer zones than minDomains the emptiest counts as empty`() {
+  @Test func `with fewer zones than minDomains, the global minimum is zero`() {
     let zoned = Array(Self.nodes.prefix(2))
     let first = podObject("q", node: "a1", meta: labelled("web"))
     let more = podObject("p", meta: labelled("web"), spec: spread(["minDomains": 2]))
@@ -159,7 +159,7 @@ import Testing
     #expect(!node(scenario([first, one], nodes: zoned)).isEmpty)
   }
 
-  @Test func `matchLabelKeys count the pods of one revision apart`() {
+  @Test func `matchLabelKeys spreads the pods of each revision separately`() {
     let old: JSONValue = ["labels": ["app": "web", "hash": "1"]]
     let new: JSONValue = ["labels": ["app": "web", "hash": "2"]]
     let pods = [

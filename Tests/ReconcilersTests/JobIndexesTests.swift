@@ -4,11 +4,11 @@ import Testing
 
 @Suite struct `Indexes of a Job` {
   /// The example is that of `completedIndexes` in the API reference.
-  @Test func `are written as Kubernetes writes them`() {
+  @Test func `Job indexes are formatted as in Kubernetes`() {
     #expect(JobIndexes().adding([7, 3, 1, 5, 4]).text == "1,3-5,7")
   }
 
-  @Test func `behave as a plain set does, whatever text they come from`() {
+  @Test func `Job indexes parsed from any text behave like a plain set`() {
     let pieces = ["1", "3", "0", "12", "-", ",", ",", "9223372036854775806", "x"]
     let all = Array(Int64(0)..<20)
     var random = PRNG(seed: 1)

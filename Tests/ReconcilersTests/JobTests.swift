@@ -40,7 +40,7 @@ import Testing
     return parts.joined(separator: " ")
   }
 
-  @Test func `fails when its count of failures is already at the maximum`() throws {
+  @Test func `a Job fails if its failure count is already at the 32-bit maximum`() throws {
     var scene = BatchWorld(.job, #""backoffLimit": 2147483647"#)
     let job = try #require(scene.world.store[scene.key])
     var json = job.json
@@ -62,7 +62,7 @@ import Testing
     }
   }
 
-  @Test func `runs as many pods as are still needed`() {
+  @Test func `a Job runs as many pods as are still needed`() {
     let three = #""completions": 3, "parallelism": 2"#
     check([
       (three, [.exit(0)], "active=2 succeeded=1"),
@@ -77,7 +77,7 @@ import Testing
     ])
   }
 
-  @Test func `counts each failure once, up to its limit`() {
+  @Test func `a Job counts each failure once, up to its backoff limit`() {
     let patient = #""podReplacementPolicy": "Failed""#
     let strict = #""backoffLimit": 0, "parallelism": 2"#
     check([
@@ -111,7 +111,7 @@ import Testing
   }
 
   /// A restart resets these delays, as in Kubernetes.
-  @Test func `doubles the delay with each failure since the last success`() {
+  @Test func `the retry delay doubles with each failure since the last success`() {
     let twice: [BatchWorld.Move] = [.exit(1), .pass(10), .exit(1), .pass(19)]
     check(
       [
@@ -124,7 +124,7 @@ import Testing
       ], restarts: [false])
   }
 
-  @Test func `minds its deadline, suspension and time to live`() {
+  @Test func `a Job respects its deadline, suspension and TTL`() {
     let minute = #""activeDeadlineSeconds": 60"#
     let pause: [BatchWorld.Move] = [.pass(59), .edit(#""suspend": true"#), .stop, .pass(100)]
     let hour = #""ttlSecondsAfterFinished": 3600"#
@@ -139,7 +139,7 @@ import Testing
     ])
   }
 
-  @Test func `settles each index by itself`() {
+  @Test func `an indexed Job completes or fails each index separately`() {
     let lost: [BatchWorld.Move] = [.exit(1), .pass(10), .exit(1)]
     let first = "succeeded=1 completedIndexes=0"
     let two = "succeeded=2 completedIndexes=0,1"
@@ -189,7 +189,7 @@ import Testing
     ])
   }
 
-  @Test func `adopts a matching pod, and releases one that matches no longer`() {
+  @Test func `a Job adopts a matching pod, and releases one that no longer matches`() {
     var scene = BatchWorld(.job, "")
     scene.play([.mark("ownerReferences", nil)])
     #expect(scene.pods.map { $0.meta.controller != nil && JobTracking.isTracked($0) } == [true])
@@ -198,7 +198,7 @@ import Testing
     #expect(summary(scene) == "active=1")
   }
 
-  @Test func `is not woken by a free pod that has ended`() {
+  @Test func `a finished pod without a controller does not queue a Job`() {
     let scene = BatchWorld(.job, "")
     let free = JSONValue.object(scene.pods[0].json).setting(["metadata", "ownerReferences"], [])
     for phase: JSONValue in ["Running", "Succeeded"] {
@@ -208,7 +208,7 @@ import Testing
     }
   }
 
-  @Test func `makes no pod that its selector would miss`() {
+  @Test func `a Job creates no pod that its selector would not match`() {
     let labels = #"{"\#(JobPod.indexKey)": "0"}"#
     let selection = """
       "manualSelector": true, "selector": {"matchLabels": \(labels)},
@@ -220,7 +220,9 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func `leaves no finalizer behind, however it goes`(restarting: Bool) {
+  func `a deleted Job leaves no finalizer on its pods, with any propagation policy`(
+    restarting: Bool
+  ) {
     for way in [DeleteOptions.Propagation.background, .foreground, .orphan, nil] {
       var scene = BatchWorld(.job, Self.perIndex, restarting: restarting)
       scene.play([.exit(1)])
@@ -232,7 +234,7 @@ import Testing
     }
   }
 
-  @Test func `counts its pods down while it is deleted in the foreground`() {
+  @Test func `a Job updates its pod counts during foreground deletion`() {
     var scene = BatchWorld(.job, #""parallelism": 2"#)
     #expect(scene.status?["active"] == 2)
     scene.world.delete(scene.key, DeleteOptions(propagation: .foreground))
@@ -240,7 +242,7 @@ import Testing
     #expect(scene.status?["active"] == nil && scene.status?["terminating"] == 2)
   }
 
-  @Test func `keeps its pods' finalizers in a view that has not heard of it`() {
+  @Test func `a view that does not have the Job yet does not remove its pods' finalizers`() {
     let scene = BatchWorld(.job, "")
     var context = PlanContext(now: scene.world.now, random: PRNG(seed: 1))
     let plan = JobReconciler().reconcile(
@@ -248,7 +250,7 @@ import Testing
     #expect(plan.steps.map(\.guards) == [[.absent(.object(scene.key))]])
   }
 
-  @Test func `says why its pods are refused, and still fails at its deadline`() {
+  @Test func `a Job reports why its pods are rejected, and still fails at its deadline`() {
     var scene = BatchWorld(.job, #""suspend": true"#)
     scene.world.delete(scene.key)
     scene.world.create(
@@ -260,7 +262,7 @@ import Testing
     #expect(scene.reasons == ["Suspended", "FailedCreate", "DeadlineExceeded"])
   }
 
-  @Test func `counts more pods than one status lists, and then reads them no more`() {
+  @Test func `a Job counts more pods than one status can list, and then stops reading them`() {
     let count = Int64(PodControl.burst + 1)
     let scene = BatchWorld(.job, #""completions": \#(count)"#)
     var pod = JSONValue.object(scene.pods[0].json).setting(["status", "phase"], "Succeeded")

@@ -9,7 +9,7 @@ import Testing
 
 /// The dispatcher and the status reconciler have no leader. Several replicas run concurrently, and
 /// each collection of each view lags independently.
-@Suite struct `Copies that lag behind` {
+@Suite struct `Reconciler replicas with stale views` {
   /// The store: its current state, and a log of all writes.
   private struct ModelStore {
     var view = ClusterView()
@@ -226,7 +226,9 @@ import Testing
     }
   }
 
-  @Test(arguments: 0..<16) func `never harm a pod, and agree in the end`(_ seed: Int) throws {
+  @Test(arguments: 0..<16) func `stale replicas never disrupt a pod, and eventually converge`(
+    _ seed: Int
+  ) throws {
     var world = World(seed: UInt64(seed))
     for _ in 0..<400 {
       if world.random.below(4) == 0 {

@@ -42,17 +42,17 @@ extension World {
   }
 }
 
-@Suite struct `A pool of addresses` {
+@Suite struct `The load balancer address pool` {
   @Test(arguments: [
     "web", "-", "192.0.2.9-192.0.2.1", "192.0.2.1-2001:db8::1", "192.0.2.200/24", "::/0",
     "127.0.0.1",
   ])
-  func `refuses nonsense`(text: String) {
+  func `an invalid address pool is rejected`(text: String) {
     #expect(throws: AddressPool.ParseError.self) { try AddressPool(parsing: text) }
   }
 
   @Test(arguments: 0..<10 as Range<UInt64>)
-  func `gives no address twice and loses none, whenever its reconciler is killed`(seed: UInt64)
+  func `no address is duplicated or leaked, whenever the reconciler is killed`(seed: UInt64)
     throws
   {
     // The first is the network's own address, and the second a node's.
@@ -78,7 +78,7 @@ extension World {
     #expect(world.store[key(served[1])]?.json["status"] == ["loadBalancer": [:]])
   }
 
-  @Test func `grants a wish, and a bad one costs no address`() throws {
+  @Test func `loadBalancerIP is honored, and an invalid one keeps the current address`() throws {
     var world = try World(pool: "192.0.2.16/28")
     world.expose("a", ["loadBalancerIP": "192.0.2.20"])
     world.runUntilIdle()
@@ -91,7 +91,7 @@ extension World {
     #expect(["a", "b"].flatMap(world.addresses) == ["192.0.2.21", "192.0.2.20"])
   }
 
-  @Test func `writes nothing for another class, or if it is empty`() throws {
+  @Test func `nothing is written for another load balancer class, or with an empty pool`() throws {
     let cases: [(String, JSONValue, String)] = [
       ("", [:], "no load balancer address pool"),
       ("192.0.2.9", ["loadBalancerClass": "example.com/x"], "example.com/x"),
@@ -106,7 +106,7 @@ extension World {
   }
 }
 
-@Suite struct `A cloud's balancer` {
+@Suite struct `Cloud load balancers` {
   private final class Cloud {
     var balancers: [String: JSONValue] = [:]
     var verbs: [String] = []
@@ -129,7 +129,7 @@ extension World {
 
   private let cloud = Cloud()
 
-  @Test func `costs one call for each change, and none for anything else`() throws {
+  @Test func `the provider is called once for each relevant change, and otherwise never`() throws {
     var world = try World(provider: "/cloud")
     world.handleExternalCall = { call, _ in cloud.perform(call) }
     let changes: [(verbs: [String], make: (inout World) -> Void)] = [
@@ -153,7 +153,7 @@ extension World {
     ExternalCall.Outcome.failed(reason: "no quota"),
     .done(output: #"{"ingress": [{"ip": "no quota"}]}"#),
   ])
-  func `is tried again after a pause`(outcome: ExternalCall.Outcome) throws {
+  func `a failed provider call is retried after a delay`(outcome: ExternalCall.Outcome) throws {
     var world = try World(provider: "/cloud")
     world.handleExternalCall = { _, _ in outcome }
     world.expose("a")
@@ -169,7 +169,7 @@ extension World {
     #expect(world.why("a").contains("it is locked"))
   }
 
-  @Test func `is there exactly once or not at all, after kills at any step`() throws {
+  @Test func `there is exactly one load balancer or none, after a kill at any step`() throws {
     for seed: UInt64 in 0..<60 {
       var world = try World(provider: "/cloud", seed: seed)
       var (random, outcomeRandom) = (PRNG(seed: seed), PRNG(seed: ~seed))

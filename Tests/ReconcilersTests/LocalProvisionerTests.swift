@@ -19,7 +19,8 @@ import Testing
   }
 
   @Test(arguments: 1...6 as ClosedRange<UInt64>)
-  func `the end is the same with late views and with a stop after every write`(seed: UInt64) {
+  func `provisioning converges with stale views and with a restart after every write`(seed: UInt64)
+  {
     var scene = Scene(seed: seed)
     scene.world.restartsAfterEachWrite = seed % 2 == 0
     scene.create([
@@ -43,7 +44,7 @@ import Testing
     #expect(scene.volumes.map(\.phase) == ["Released"])
   }
 
-  @Test func `data is deleted only under the policy Delete, and only once its claim is gone`() {
+  @Test func `data is deleted only with the policy Delete, and only after its claim is deleted`() {
     let (start, name) = provisioned()
     typealias Action = (inout Scene) -> Void
     func set(_ path: String..., to value: JSONValue?) -> Action {
@@ -90,7 +91,7 @@ import Testing
     #expect(owner() == "earlier")
   }
 
-  @Test func `a claim shows how far its growth has come`() {
+  @Test func `a claim's status shows the progress of its expansion`() {
     var (scene, _) = provisioned()
     scene.world.edit(Scene.key(.persistentVolumeClaim, "data"), request, "2Gi")
     let stages: [(excuse: VolumeOutcome?, condition: String?, size: String)] = [
@@ -108,7 +109,7 @@ import Testing
     #expect(scene.eventCount("VolumeResizeFailed", "no room") == 1)
   }
 
-  @Test func `a node that is gone holds up neither a new volume nor a deletion`() {
+  @Test func `a deleted node blocks neither a new volume nor a deletion`() {
     var (scene, _) = provisioned()
     scene.forcedOutcome = .failed("disk trouble")
     scene.delete(.persistentVolumeClaim, "data")
@@ -123,7 +124,7 @@ import Testing
     #expect(scene.disks.isEmpty && scene.world.store.objects(in: .nodes).isEmpty)
   }
 
-  @Test func `a volume is made elsewhere if its node falls silent before it is ready`() throws {
+  @Test func `a volume is created elsewhere if its node fails before the volume is ready`() throws {
     var scene = Scene()
     scene.forcedOutcome = .failed("not now")
     scene.create([Scene.claim(), Scene.pod()])
@@ -137,7 +138,7 @@ import Testing
     #expect(scene.placement() == (first == "n1" ? "n2" : "n1") && scene.disks.count == 1)
   }
 
-  @Test func `a pod whose own claim is refused says so`() {
+  @Test func `a pod gets a warning if its ephemeral claim is rejected`() {
     var scenario = NodeScenario()
     scenario.put(Scene.podWithEphemeralVolume("p"))
     var context = scenario.context

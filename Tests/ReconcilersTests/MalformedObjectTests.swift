@@ -10,7 +10,7 @@ import Testing
 
 /// Stored objects are untrusted: whatever they contain, reconcilers return a plan, and the registry
 /// returns a Txn or a rejection.
-@Suite struct `Reconcilers on objects that others broke` {
+@Suite struct `Reconcilers with malformed objects` {
   static let reconcilers: [any Reconciler] =
     [
       DeploymentReconciler(), GarbageCollector(), NamespaceReconciler(), ReplicaSetReconciler(),
@@ -125,11 +125,11 @@ import Testing
   }
 
   @Test(arguments: 1...12 as ClosedRange<UInt64>)
-  func `there is always an answer`(seed: UInt64) {
+  func `reconcilers return a plan for any malformed workload`(seed: UInt64) {
     expectPlans(of: Self.reconcilers, in: view(seed), seed: seed)
   }
 
-  @Test func `there is one about claims and volumes too`() {
+  @Test func `reconcilers return a plan for any malformed claim or volume`() {
     typealias Scene = StorageScene
     var scene = Scene()
     scene.create([Scene.claim(), Scene.pod(), Scene.volume("v"), Scene.claim("open")])

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `The mirror of a static pod` {
+@Suite struct `Mirror pods` {
   private var scenario = NodeScenario([Dispatcher(), PodStatusReconciler(), MirrorPods()])
 
   init() {
@@ -30,7 +30,8 @@ import Testing
     scenario.runUntilIdle()
   }
 
-  @Test mutating func `shows its status, is told to no node, and returns when it is deleted`()
+  @Test
+  mutating func `a mirror pod has the status, is not sent to a node, and is recreated if deleted`()
     throws
   {
     report("static-a-1")
@@ -45,7 +46,8 @@ import Testing
     #expect(second.meta.uid != first.meta.uid && second.pod?.isReady == true)
   }
 
-  @Test mutating func `gives way to the next version's once its own pod is stopping`() {
+  @Test
+  mutating func `a mirror pod is replaced by the next version's once its static pod is stopping`() {
     report("static-a-1")
     report("static-a-2")
     #expect(scenario.pod("web-n1").flatMap(MirrorPods.staticPodUID) == "static-a-1")
@@ -54,7 +56,7 @@ import Testing
     #expect(scenario.pod("web-n1").flatMap(MirrorPods.staticPodUID) == "static-a-2")
   }
 
-  @Test mutating func `is not made where it would let the node read anything`() {
+  @Test mutating func `no mirror pod is created if it would let the node read other objects`() {
     let reads: JSONValue = ["name": "c", "image": "i", "envFrom": [["secretRef": ["name": "s"]]]]
     report("static-a-1", container: reads)
     report("static-a-2", more: [("serviceAccountName", "admin")])

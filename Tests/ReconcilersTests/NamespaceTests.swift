@@ -57,7 +57,7 @@ import Testing
     }
   }
 
-  @Test func `four namespaces are always there`() {
+  @Test func `the four system namespaces are created`() {
     var world = World([reconciler])
     world.runUntilIdle()
     let names = ["default", "kube-node-lease", "kube-public", "kube-system"]
@@ -72,12 +72,12 @@ import Testing
     #expect(world.store.objects(.namespace).allSatisfy { !$0.meta.isBeingDeleted })
   }
 
-  @Test func `a namespace that stays is left alone, and so is one that is not there`() {
+  @Test func `nothing is written for an active or a missing namespace`() {
     #expect(plan([namespace([(["metadata", "deletionTimestamp"], nil)])]) == .nothing)
     #expect(plan([]) == .nothing)
   }
 
-  @Test func `pods go first, then everything else`() {
+  @Test func `pods are deleted first, then all other objects`() {
     let others = [
       object("Deployment", "d"), object("ReplicaSet", "r"), object("Event", "e"),
       object("Lease", "l"),
@@ -92,7 +92,7 @@ import Testing
     #expect(deleted(plan([namespace()] + (0..<700).map { object("Pod", "p\($0)") })).count == 500)
   }
 
-  @Test func `the conditions say what remains`() throws {
+  @Test func `the conditions report the remaining content`() throws {
     let plan = plan([
       namespace([(["status"], nil)]), object("Pod", "p", finalizers: ["x/y"], isTerminating: true),
       object("Pod", "q", isTerminating: true), object("ReplicaSet", "r", isTerminating: true),
@@ -122,7 +122,7 @@ import Testing
     #expect(conditions.list.count == 5)
   }
 
-  @Test func `it is empty only in a view that has reached its mark`() {
+  @Test func `a namespace counts as empty only in a view that has reached its deletion`() {
     #expect(plan([namespace()], syncedRevision: 8) == .waiting(for: 9))
     guard
       case .update(_, let to)? = plan([namespace()], syncedRevision: 9).steps.first?.intents.first
@@ -133,7 +133,7 @@ import Testing
     #expect(to["spec"] == [:])
   }
 
-  @Test func `finalizers of others hold it, and then it says that it is empty`() {
+  @Test func `a namespace that only other finalizers retain reports that it is empty`() {
     let held = namespace([(["spec", "finalizers"], ["other"])])
     guard case .updateStatus(_, let to)? = plan([held]).steps.first?.intents.first else {
       Issue.record("no status")
@@ -147,7 +147,7 @@ import Testing
   }
 
   @Test(arguments: 1...8 as ClosedRange<UInt64>)
-  func `a full namespace goes, and nothing stays behind`(seed: UInt64) {
+  func `a deleted namespace is removed with all its content`(seed: UInt64) {
     var world = World(
       [
         DeploymentReconciler(), GarbageCollector(), NamespaceReconciler(), ReplicaSetReconciler(),

@@ -7,7 +7,7 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `The reconciler of network policies` {
+@Suite struct `The NetworkPolicy reconciler` {
   private let pod = ObjectKey(.pod, namespace: "x", name: "a")
   private let policy = ObjectKey(.networkPolicy, namespace: "x", name: "p")
 
@@ -25,7 +25,7 @@ import Testing
     }
   }
 
-  @Test func `writes the peers before the first policies, which do not race for them`() {
+  @Test func `peer records are written before the first policies`() {
     for seed in 1...10 as ClosedRange<UInt64> {
       var world = World([NetworkPolicyReconciler()], seed: seed)
       world.create(object(ObjectKey(.namespace, name: "x")))
@@ -42,7 +42,7 @@ import Testing
     }
   }
 
-  @Test func `keeps records only beside a policy, and misses no pod while that is replaced`() {
+  @Test func `records exist only with a policy, and no pod is missed while it is replaced`() {
     for seed in 1...60 as ClosedRange<UInt64> {
       var world = World([NetworkPolicyReconciler()], seed: seed)
       world.create(object(ObjectKey(.namespace, name: "x")))

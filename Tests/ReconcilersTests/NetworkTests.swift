@@ -7,7 +7,7 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `The reconcilers of the network` {
+@Suite struct `The network reconcilers` {
   private let service = ObjectKey(.service, namespace: "kube-system", name: "db")
   private let endpoints = ObjectKey(.endpoints, namespace: "kube-system", name: "db")
   private let dns = ObjectKey(.service, namespace: "kube-system", name: "kube-dns")
@@ -44,7 +44,7 @@ import Testing
     return found.sorted()
   }
 
-  @Test func `records follow their objects, however late the reconciler sees them`() {
+  @Test func `records follow their objects, even with stale views`() {
     let slice = ObjectKey(.endpointSlice, namespace: "kube-system", name: "own")
     let node = ObjectKey(.node, name: "n1")
     for seed in 1...20 as ClosedRange<UInt64> {
@@ -74,7 +74,7 @@ import Testing
     }
   }
 
-  @Test func `stale and damaged records are mended, and drains are left alone`() {
+  @Test func `stale and corrupt records are fixed, and drain keys are not modified`() {
     var world = world(NetworkReconciler())
     world.runUntilIdle()
     let key = NetworkKey.service(ServiceName(namespace: "kube-system", name: "db"))
@@ -90,7 +90,7 @@ import Testing
   }
 
   /// See "EndpointSlice mirroring" in Kubernetes' concepts.
-  @Test func `hand-written Endpoints are mirrored, until a reason not to comes up`() {
+  @Test func `manually created Endpoints are mirrored only while mirroring applies`() {
     let reasons: [(inout World) -> Void] = [
       { $0.delete(service) }, { $0.delete(endpoints) },
       { $0.edit(service, ["spec", "selector"], ["app": "db"]) },
@@ -121,7 +121,7 @@ import Testing
     }
   }
 
-  @Test func `kube-dns is made where DNS runs, once its address and its name are free`() {
+  @Test func `kube-dns is created if DNS is enabled, once its address and name are free`() {
     for isEnabled in [true, false] {
       var world = world(DNSServiceReconciler(isEnabled: isEnabled))
       func settledAddress() -> String? {

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `Nodes that come, fall silent and go` {
+@Suite struct `Node lifecycle` {
   /// Creates a cluster of responsive nodes.
   private func scenario(_ nodes: [String], seed: UInt64 = 1) -> NodeScenario {
     var scenario = NodeScenario([NodeLifecycle(), PodStatusReconciler(), Dispatcher()], seed: seed)
@@ -41,7 +41,7 @@ import Testing
 
   // MARK: - Registration
 
-  @Test func `a node that reports becomes a Node`() throws {
+  @Test func `a Node is created for an agent that reports`() throws {
     let scenario = scenario(["n1"])
     let node = try #require(scenario.node("n1"))
     #expect(
@@ -58,7 +58,7 @@ import Testing
     #expect(scenario.rejections.isEmpty)
   }
 
-  @Test func `a heartbeat without a report is no node, nor is a report of one that is silent`() {
+  @Test func `no Node is created without both a heartbeat and a report`() {
     var scenario = NodeScenario([NodeLifecycle()])
     scenario.put(.heartbeat("n1"), [:])
     scenario.runUntilIdle()
@@ -69,7 +69,7 @@ import Testing
     #expect(scenario.node("n1") == nil)
   }
 
-  @Test func `nothing changes, nothing is written`() {
+  @Test func `nothing is written while nothing changes`() {
     var scenario = scenario(["n1", "n2"])
     scenario.advance(.seconds(3600))
     scenario.resyncAll()
@@ -77,7 +77,7 @@ import Testing
     #expect(scenario.committed.isEmpty)
   }
 
-  @Test func `a report that changes changes the Node`() {
+  @Test func `a changed report updates the Node`() {
     var scenario = scenario(["n1"])
     scenario.put(.actualNode("n1"), nodeReport(cpu: "8"))
     scenario.runUntilIdle()
@@ -85,7 +85,7 @@ import Testing
     #expect(scenario.committed.count == 1)
   }
 
-  @Test func `a Node gets its agent's range, and a later one beside it`() {
+  @Test func `a Node gets its agent's pod CIDR, and a later one in an annotation`() {
     var scenario = scenario(["n1"])
     for range: JSONValue in ["10.244.0.0/24", "10.77.0.0/24"] {
       scenario.put(.actualNode("n1"), nodeReport().replacing("spec", ["podCIDR": range]))
@@ -97,7 +97,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func `a Node names an IPv6 range that comes or goes`(isAdded: Bool) throws {
+  func `a Node reflects an IPv6 pod CIDR that is added or removed`(isAdded: Bool) throws {
     var scenario = scenario(["n1"])
     let both = ["10.244.0.0/24", "fd00:244::/64"]
     let (early, late) = isAdded ? ([both[0]], both) : (both, [both[0]])
@@ -111,7 +111,7 @@ import Testing
     #expect(node.meta.annotations["keelson.dev/pod-cidr"] == late.joined(separator: ","))
   }
 
-  @Test func `what users write on a Node stays`() throws {
+  @Test func `users' changes to a Node are preserved`() throws {
     var scenario = scenario(["n1"])
     var node = JSONValue.object(try #require(scenario.node("n1")).json)
     node = node.replacing(
@@ -127,7 +127,7 @@ import Testing
 
   // MARK: - Conditions and taints
 
-  @Test func `a second outage does not count from the taint of the first`() throws {
+  @Test func `a second outage does not reuse the taint time of the first`() throws {
     var scenario = scenario(["n1", "n2", "n3"])
     run("p", on: "n1", tolerating(60), in: &scenario)
     scenario.remove(.heartbeat("n1"))
@@ -147,7 +147,7 @@ import Testing
     #expect(scenario.pod("p")?.meta.isBeingDeleted == true)
   }
 
-  @Test func `a node that says it is not ready is tainted not-ready`() {
+  @Test func `a node that reports not ready gets the not-ready taints`() {
     var scenario = scenario(["n1", "n2", "n3"])
     scenario.put(.actualNode("n1"), nodeReport(ready: "False"))
     scenario.runUntilIdle()
@@ -162,7 +162,7 @@ import Testing
     #expect(scenario.events == ["NodeReady"])
   }
 
-  @Test func `pressure and cordons are taints too`() throws {
+  @Test func `pressure conditions and cordons cause taints`() throws {
     var scenario = scenario(["n1"])
     var report = nodeReport()
     report = report.replacing(
@@ -191,7 +191,8 @@ import Testing
 
   // MARK: - Unresponsive nodes
 
-  @Test func `a silent node is Unknown, unreachable, and its pods are not ready`() throws {
+  @Test func `an unresponsive node is Unknown and unreachable, and its pods are not ready`() throws
+  {
     var scenario = scenario(["n1", "n2", "n3"])
     run("p", on: "n1", tolerating(300), in: &scenario)
     #expect(scenario.pod("p")?.pod?.isReady == true)
@@ -252,7 +253,7 @@ import Testing
     #expect(scenario.pod("p")?.pod?.isReady == false)
   }
 
-  @Test func `its pods leave after their toleration, and not before`() {
+  @Test func `pods are evicted when their toleration expires, and not before`() {
     var scenario = scenario(["n1", "n2", "n3"])
     run("p", on: "n1", tolerating(60), in: &scenario)
     run("forever", on: "n1", tolerating(nil), in: &scenario)
@@ -276,7 +277,7 @@ import Testing
     #expect(scenario.pod("elsewhere")?.meta.isBeingDeleted == false)
   }
 
-  @Test func `a time that is written in whole seconds makes nobody leave early`() throws {
+  @Test func `timestamps in whole seconds cause no early eviction`() throws {
     var scenario = scenario(["n1", "n2", "n3"])
     run("p", on: "n1", tolerating(60), in: &scenario)
     scenario.advance(.milliseconds(700))
@@ -289,7 +290,7 @@ import Testing
     #expect(scenario.pod("p")?.meta.isBeingDeleted == false)
   }
 
-  @Test func `a pod that tolerates nothing leaves at once`() {
+  @Test func `a pod without tolerations is evicted immediately`() {
     var scenario = scenario(["n1", "n2", "n3"])
     run("p", on: "n1", [:], in: &scenario)
     scenario.remove(.heartbeat("n1"))
@@ -316,7 +317,7 @@ import Testing
     #expect(scenario.pod("p")?.meta.isBeingDeleted == false)
   }
 
-  @Test func `a node that comes back before the eviction is stored keeps its pods`() throws {
+  @Test func `a node that recovers before the eviction is committed keeps its pods`() throws {
     var scenario = scenario(["n1", "n2", "n3"])
     run("p", on: "n1", tolerating(60), in: &scenario)
     scenario.remove(.heartbeat("n1"))
@@ -328,7 +329,7 @@ import Testing
     #expect(throws: ClusterView.CompareFailure.self) { try scenario.apply(plan.steps[0]) }
   }
 
-  @Test func `a pod that came to a tainted node has its own time`() throws {
+  @Test func `the toleration of a pod bound to a tainted node starts at its binding`() throws {
     var scenario = scenario(["n1", "n2", "n3"])
     scenario.remove(.heartbeat("n1"))
     scenario.runUntilIdle()
@@ -348,7 +349,7 @@ import Testing
     #expect(scenario.requeueAfter == .seconds(60))
   }
 
-  @Test func `tolerations of ages do not trap`() {
+  @Test func `extreme tolerationSeconds values do not trap`() {
     var scenario = scenario(["n1", "n2", "n3"])
     run("p", on: "n1", tolerating(9_223_372_036_854_775_807), in: &scenario)
     run("q", on: "n1", tolerating(-9_223_372_036_854_775_807), in: &scenario)
@@ -359,7 +360,7 @@ import Testing
     #expect(scenario.pod("q")?.meta.isBeingDeleted == true)
   }
 
-  @Test func `a user's NoExecute taint counts from when it was seen`() throws {
+  @Test func `a user's NoExecute taint counts from when it was first seen`() throws {
     var scenario = scenario(["n1"])
     run(
       "p", on: "n1", ["tolerations": [["key": "k", "operator": "Exists", "tolerationSeconds": 5]]],
@@ -404,7 +405,7 @@ import Testing
     return terminatingCount
   }
 
-  @Test func `with more than 55 percent silent nobody is evicted, until fewer are`() {
+  @Test func `no pod is evicted while more than 55 percent of the nodes are unresponsive`() {
     let nodes = (1...20).map { "n\($0)" }
     var scenario = scenario(nodes)
     for index in 1...12 { run("p\(index)", on: "n\(index)", tolerating(30), in: &scenario) }
@@ -430,14 +431,14 @@ import Testing
 
   // MARK: - Deletion
 
-  @Test func `a Node deleted while its agent speaks comes back`() {
+  @Test func `a Node that is deleted while its agent requests registration is recreated`() {
     var scenario = scenario(["n1"])
     scenario.remove(.object(NodeLifecycle.key(of: "n1")))
     scenario.runUntilIdle()
     #expect(scenario.node("n1")?.node?.isReady == true)
   }
 
-  @Test func `a silent Node that is deleted leaves nothing behind`() throws {
+  @Test func `deleting an unresponsive Node removes all its keys and pods`() throws {
     var scenario = NodeScenario([
       NodeLifecycle(), PodStatusReconciler(), Dispatcher(), PodGarbageCollector(),
     ])
@@ -458,7 +459,9 @@ import Testing
   }
 
   /// The cluster converges to the same state for any order of reconciliation.
-  @Test(arguments: 1...8) func `any order of planning ends alike`(_ seed: Int) throws {
+  @Test(arguments: 1...8) func `every order of reconciliation gives the same result`(_ seed: Int)
+    throws
+  {
     var scenario = scenario(["n1", "n2", "n3", "n4"], seed: UInt64(seed))
     for index in 1...4 { run("p\(index)", on: "n\(index)", tolerating(10), in: &scenario) }
     scenario.remove(.heartbeat("n1"))

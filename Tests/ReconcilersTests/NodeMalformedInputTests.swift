@@ -8,7 +8,7 @@ import Testing
 
 /// Stored objects are untrusted input: whatever they contain, no reconciler may trap, and all must
 /// become idle.
-@Suite struct `Nonsense in the store` {
+@Suite struct `Malformed pods and nodes in the store` {
   private static let all: [any Reconciler] = [
     Scheduler(), Dispatcher(), PodStatusReconciler(), NodeLifecycle(),
     PodGarbageCollector(terminatedPodsMax: 3),
@@ -93,7 +93,9 @@ import Testing
     return values[random.below(values.count)]
   }
 
-  @Test(arguments: 0..<16) func `neither traps a reconciler nor keeps one busy`(_ seed: Int) {
+  @Test(arguments: 0..<16) func `malformed objects neither crash a reconciler nor keep it busy`(
+    _ seed: Int
+  ) {
     var random = PRNG(seed: UInt64(seed))
     var scenario = NodeScenario(Self.all, seed: UInt64(seed))
     for name in ["n1", "n2", "n3"] { scenario.startAgent(name) }
@@ -133,7 +135,7 @@ import Testing
     #expect(scenario.committed.isEmpty)
   }
 
-  @Test func `facts of anything can be read`() {
+  @Test func `the scheduling fields of any malformed pod can be parsed`() {
     var random = PRNG(seed: 3)
     for _ in 0..<3000 {
       let pod = Self.mutate(Self.mutate(Self.rich, &random), &random).object ?? JSONObject()

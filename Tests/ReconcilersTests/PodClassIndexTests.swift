@@ -36,7 +36,9 @@ import Testing
     return cohort(Dictionary(uniqueKeysWithValues: labels), spec: specs[random.below(3)])
   }
 
-  @Test(arguments: 0..<UInt64(20)) func `misses no cohort that a term selects`(seed: UInt64) {
+  @Test(arguments: 0..<UInt64(20)) func `the index misses no cohort that a term selects`(
+    seed: UInt64
+  ) {
     func selects(_ holder: PodClass, _ other: PodClass) -> Bool {
       (holder.interPodTerms?.terms ?? []).contains {
         $0.selects(other.labels, in: "default", withLabels: [:])
@@ -62,7 +64,7 @@ import Testing
     }
   }
 
-  @Test func `finds few candidates among many applications of one chart`() throws {
+  @Test func `the index finds few candidates among many applications of one chart`() throws {
     let applications = (0..<500).map { number in
       let labels = ["chart": "server", "instance": "app-\(number)"]
       return cohort(labels, spec: avoiding(["matchLabels": StringMap(labels).value]))

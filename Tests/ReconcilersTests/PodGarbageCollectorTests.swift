@@ -5,8 +5,8 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `Pods that nobody else removes` {
-  @Test func `a pod of a node that is gone goes after forty seconds`() throws {
+@Suite struct `The pod garbage collector` {
+  @Test func `a pod of a deleted node is deleted after forty seconds`() throws {
     var scenario = NodeScenario([PodGarbageCollector()])
     scenario.put(podObject("p", node: "lost"))
     scenario.runUntilIdle()
@@ -24,7 +24,7 @@ import Testing
     #expect(scenario.pod("p") == nil)
   }
 
-  @Test func `a node that comes back in time keeps its pods`() throws {
+  @Test func `a node that returns within the grace period keeps its pods`() throws {
     var scenario = NodeScenario([PodGarbageCollector()])
     scenario.put(podObject("p", node: "n1"))
     scenario.runUntilIdle()
@@ -37,7 +37,7 @@ import Testing
     #expect(scenario.pod("p") != nil)
   }
 
-  @Test func `a node that comes back at the last moment keeps its pods`() throws {
+  @Test func `a node that returns just before the deletion is committed keeps its pods`() throws {
     var scenario = NodeScenario([PodGarbageCollector()])
     scenario.put(podObject("p", node: "n1"))
     scenario.runUntilIdle()
@@ -49,7 +49,7 @@ import Testing
     #expect(throws: ClusterView.CompareFailure.self) { try scenario.apply(plan.steps[0]) }
   }
 
-  @Test func `a node that still reports is not gone`() {
+  @Test func `a node whose agent is about to register does not count as deleted`() {
     var scenario = NodeScenario([PodGarbageCollector()])
     scenario.put(.actualNode("n1"), nodeReport())
     scenario.put(podObject("p", node: "n1"))
@@ -71,7 +71,7 @@ import Testing
     #expect(scenario.node("n1") != nil)
   }
 
-  @Test func `finalizers keep a pod of a lost node, marked as deleted`() {
+  @Test func `a pod of a deleted node that has finalizers is only marked for deletion`() {
     var scenario = NodeScenario([PodGarbageCollector()])
     scenario.put(podObject("p", node: "lost", meta: ["finalizers": ["example.com/hold"]]))
     scenario.runUntilIdle()
@@ -84,7 +84,7 @@ import Testing
     #expect(scenario.committed.isEmpty)
   }
 
-  @Test func `a pod on its way out that no node runs goes at once`() {
+  @Test func `an unscheduled terminating pod is removed immediately`() {
     var scenario = NodeScenario([PodGarbageCollector()])
     let terminating: JSONValue = ["deletionTimestamp": "2023-11-14T22:13:20Z"]
     scenario.put(podObject("p", meta: terminating))
@@ -95,7 +95,7 @@ import Testing
   }
 
   /// Kubernetes' "Node Shutdowns", non-graceful.
-  @Test func `deleted pods go from a node that is both not ready and out of service`() {
+  @Test func `terminating pods are removed from a node that is not ready and out of service`() {
     let taint: JSONValue = ["key": "node.kubernetes.io/out-of-service", "effect": "NoExecute"]
     let terminating: JSONValue = ["deletionTimestamp": "2023-11-14T22:13:20Z"]
     let rows: [(ready: JSONValue, taints: JSONValue, goes: Bool)] = [
@@ -118,7 +118,7 @@ import Testing
     }
   }
 
-  @Test func `beyond the threshold the oldest ended pods go`() {
+  @Test func `above the threshold, the oldest terminated pods are deleted`() {
     var scenario = NodeScenario([PodGarbageCollector(terminatedPodsMax: 3)])
     scenario.put(nodeObject("n1"))
     for (index, hour) in [12, 10, 14, 11, 13].enumerated() {
@@ -132,7 +132,7 @@ import Testing
     #expect(left == ["p0", "p2", "p4", "running"])
   }
 
-  @Test func `Kubernetes' threshold is the default`() {
+  @Test func `the default threshold is that of Kubernetes`() {
     #expect(PodGarbageCollector().terminatedPodsMax == 12_500)
   }
 }

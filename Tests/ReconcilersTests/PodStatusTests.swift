@@ -5,7 +5,7 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `What nodes say of pods` {
+@Suite struct `Pod status from node reports` {
   private let desired = StoreKey.desiredPod(node: "n1", uid: "uid-p")
   private let actual = StoreKey.actualPod(node: "n1", uid: "uid-p")
 
@@ -18,7 +18,8 @@ import Testing
     return scenario
   }
 
-  @Test func `a report becomes the pod's status; what others decide stays`() throws {
+  @Test func `a report becomes the pod's status, and fields of other writers are preserved`() throws
+  {
     var scenario = scenario(
       podObject(
         "p", node: "n1",
@@ -51,7 +52,7 @@ import Testing
     #expect(scenario.pod("p")?.condition("Ready")?["lastTransitionTime"] == "2023-11-14T22:13:09Z")
   }
 
-  @Test func `a node decides no condition but its own`() throws {
+  @Test func `a node can only set the conditions that it owns`() throws {
     var scenario = scenario()
     let conditions: JSONValue = [
       "conditions": [
@@ -66,7 +67,7 @@ import Testing
     #expect(pod.condition("PodScheduled") == nil && pod.condition("example.com/mine") == nil)
   }
 
-  @Test func `the same report twice writes once`() {
+  @Test func `an unchanged report causes no second write`() {
     var scenario = scenario()
     scenario.put(actual, podReport("Running", ready: "True", running: true))
     scenario.runUntilIdle()
@@ -75,7 +76,7 @@ import Testing
     #expect(scenario.committed.isEmpty)
   }
 
-  @Test func `a report of another node or another pod counts for nothing`() {
+  @Test func `a report from another node or for another pod is ignored`() {
     var scenario = scenario()
     scenario.put(.actualPod(node: "n2", uid: "uid-p"), podReport("Running", running: true))
     scenario.put(.actualPod(node: "n1", uid: "uid-q"), podReport("Running", running: true))
@@ -83,7 +84,7 @@ import Testing
     #expect(scenario.pod("p")?.pod?.phase == .pending)
   }
 
-  @Test func `a pod that its node is not to run any more takes no report`() {
+  @Test func `a report is ignored if the pod is no longer desired on its node`() {
     var scenario = NodeScenario([PodStatusReconciler()])
     scenario.startAgent("n1")
     scenario.put(podObject("p", node: "n1"))
@@ -93,7 +94,7 @@ import Testing
   }
 
   @Test(arguments: [("Succeeded", "Running"), ("Failed", "Pending"), ("Failed", "Succeeded")])
-  func `an ended pod stays ended`(_ before: String, _ reported: String) {
+  func `a terminal phase never changes`(_ before: String, _ reported: String) {
     var scenario = scenario()
     scenario.put(podObject("p", node: "n1", status: ["phase": .string(before)]))
     scenario.put(actual, podReport(reported, running: true))
@@ -101,7 +102,7 @@ import Testing
     #expect(scenario.pod("p")?.json["status"]?["phase"] == .string(before))
   }
 
-  @Test func `why a pod ended stays, what held it up does not`() {
+  @Test func `a pod's termination reason is preserved, but a waiting reason is cleared`() {
     var scenario = scenario()
     scenario.put(podObject("p", node: "n1", status: ["phase": "Failed", "reason": "Evicted"]))
     scenario.put(actual, podReport("Failed"))
@@ -113,7 +114,7 @@ import Testing
     #expect(scenario.pod("p")?.json["status"]?["reason"] == nil)
   }
 
-  @Test func `readiness gates hold Ready back, and nothing else`() throws {
+  @Test func `readiness gates affect only the Ready condition`() throws {
     var scenario = scenario(
       podObject(
         "p", node: "n1",
@@ -144,7 +145,7 @@ import Testing
     #expect(scenario.pod("p")?.condition("Ready")?["reason"] == nil)
   }
 
-  @Test func `a silent node vouches for no pod's readiness, but for its end`() {
+  @Test func `an unresponsive node's report can change a pod's phase, but not make it ready`() {
     var scenario = scenario()
     scenario.remove(.heartbeat("n1"))
     scenario.put(actual, podReport("Running", ready: "True", running: true))
@@ -171,7 +172,7 @@ import Testing
     ]
   }
 
-  @Test func `a crash loop is told of once, and again when it comes back`() throws {
+  @Test func `a crash loop causes one Event, and another when it recurs`() throws {
     var scenario = scenario()
     scenario.put(actual, podReport("Running", more: waiting("ContainerCreating")))
     scenario.runUntilIdle()
@@ -192,7 +193,7 @@ import Testing
     #expect(scenario.events == ["BackOff"])
   }
 
-  @Test func `a container that cannot be made is told of with the reason`() throws {
+  @Test func `a container that cannot be created causes an Event with the reason`() throws {
     var scenario = scenario()
     scenario.put(
       actual,
@@ -215,7 +216,7 @@ import Testing
     ),
     ("DeadlineExceeded", "Pod was active on the node longer than the specified deadline", .normal),
   ])
-  func `a pod that its node gave up is told of by the reason`(
+  func `a pod that its node rejected or stopped causes an Event with the reason`(
     reason: String, message: String, type: PlannedEvent.EventType
   ) throws {
     var scenario = scenario()
@@ -291,7 +292,7 @@ import Testing
 
   /// The kubelet reports each container, but a Txn records only one Event.
   @Test(arguments: failureCases)
-  func `each container that fails is told of`(_ failureCase: FailureCase) throws {
+  func `each failing container causes an Event`(_ failureCase: FailureCase) throws {
     func report(_ containers: [(name: String, reason: String)], _ more: JSONValue) -> JSONValue {
       let statuses = containers.map { name, reason -> JSONValue in
         let waiting: JSONValue = [
@@ -345,7 +346,7 @@ import Testing
     return scenario
   }
 
-  @Test func `a deleted pod goes when its node has stopped it`() throws {
+  @Test func `a deleted pod is removed when its node has stopped it`() throws {
     var scenario = try deleted()
     let revision = try #require(scenario.view[desired]).modRevision
     scenario.put(actual, podReport("Running", revision: revision, running: true))
@@ -357,7 +358,7 @@ import Testing
     #expect(scenario.view[desired] == nil)
   }
 
-  @Test func `an end from before the deletion was heard is not its end`() throws {
+  @Test func `a report from before the node saw the deletion does not remove the pod`() throws {
     var scenario = try deleted()
     let revision = try #require(scenario.view[desired]).modRevision
     scenario.put(actual, podReport("Succeeded", revision: revision - 1))
@@ -365,7 +366,7 @@ import Testing
     #expect(scenario.pod("p") != nil)
   }
 
-  @Test func `a container that still runs keeps the pod`() throws {
+  @Test func `a deleted pod is not removed while a container is running`() throws {
     var scenario = try deleted()
     let revision = try #require(scenario.view[desired]).modRevision
     scenario.put(actual, podReport("Failed", revision: revision, running: true))
@@ -373,7 +374,7 @@ import Testing
     #expect(scenario.pod("p") != nil)
   }
 
-  @Test func `finalizers keep a stopped pod; the last one takes it along`() throws {
+  @Test func `a stopped pod is removed with its last finalizer`() throws {
     var scenario = try deleted(finalizers: ["example.com/hold"])
     let revision = try #require(scenario.view[desired]).modRevision
     scenario.put(actual, podReport("Succeeded", revision: revision))
@@ -387,7 +388,7 @@ import Testing
     #expect(scenario.pod("p") == nil)
   }
 
-  @Test func `a running pod that nobody deleted stays when it ends`() {
+  @Test func `a pod that terminates without being deleted is not removed`() {
     var scenario = scenario()
     let revision = scenario.view[desired]?.modRevision ?? 0
     scenario.put(actual, podReport("Succeeded", revision: revision))

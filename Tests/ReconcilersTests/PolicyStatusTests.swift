@@ -7,7 +7,7 @@ import Testing
 @testable import Reconcilers
 
 /// The two statuses are those in section 10 of `Fixtures/registry/extensions.md`.
-@Suite struct `The status of a policy` {
+@Suite struct `Admission policy status` {
   private func status(_ expressions: String..., resource: JSONValue = "deployments") throws
     -> String?
   {
@@ -34,12 +34,12 @@ import Testing
 
   private static let noWarnings = #"{"observedGeneration":1,"typeChecking":{}}"#
 
-  @Test func `has no warning for fields that the kind has`() throws {
+  @Test func `a policy that uses existing fields has no warning`() throws {
     let images = "object.spec.template.spec.containers.all(c, c.image.startsWith('a'))"
     #expect(try status("object.spec.replicas <= 5", images) == Self.noWarnings)
   }
 
-  @Test func `warns of a field that the kind lacks`() throws {
+  @Test func `a policy that uses a field that the kind lacks gets a warning`() throws {
     let recorded = #"""
       {"observedGeneration":1,"typeChecking":{"expressionWarnings":[\#
       {"fieldRef":"spec.validations[1].expression","warning":"apps/v1, Kind=Deployment: \#
@@ -48,7 +48,7 @@ import Testing
     #expect(try status("true", "object.spec.nope == 1") == recorded)
   }
 
-  @Test func `is not checked against kinds behind a wildcard`() throws {
+  @Test func `a policy is not type-checked against kinds that it matches by wildcard`() throws {
     #expect(try status("object.spec.nope == 1", resource: "*") == Self.noWarnings)
   }
 }

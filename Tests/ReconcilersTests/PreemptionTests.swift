@@ -7,7 +7,7 @@ import Testing
 @testable import Reconcilers
 
 /// Based on Kubernetes' page "Pod Priority and Preemption". Each node has four CPUs.
-@Suite struct `Making room` {
+@Suite struct `Preemption` {
   private func pod(
     _ name: String, on node: String? = nil, cpu: Int = 2, priority: Int64 = 0,
     app: JSONValue = "x", spec: JSONValue = [:]
@@ -67,7 +67,7 @@ import Testing
       ["affinity", kind, "requiredDuringSchedulingIgnoredDuringExecution"], [term])
   }
 
-  @Test func `the least important pod goes, with notice, and its room is kept`() {
+  @Test func `the lowest-priority pod is evicted gracefully, and its capacity is reserved`() {
     var scenario = scenario([
       pod("a", on: "n1", priority: 2), pod("b", on: "n1", priority: 1), pod("p", priority: 9),
     ])
@@ -81,7 +81,7 @@ import Testing
     #expect(scenario.pod("p")?.nominatedNode == nil)
   }
 
-  @Test func `the node is chosen whose victims matter least, and then by their number`() {
+  @Test func `preemption picks the node with the lowest-priority victims, then the fewest`() {
     let full = [
       pod("high", on: "n1", cpu: 4, priority: 5), pod("two", on: "n2"), pod("too", on: "n2"),
       pod("one", on: "n3", cpu: 4),
@@ -89,7 +89,7 @@ import Testing
     #expect(victims(scenario(nodes: 3, full + [pod("p", cpu: 4, priority: 9)])) == ["one"])
   }
 
-  @Test func `nobody goes for an equal, for a pod that declines, or in vain`() {
+  @Test func `no pod is preempted at equal priority, with policy Never, or if it would not help`() {
     let full = [pod("a", on: "n1", priority: 9), pod("b", on: "n1", priority: 1)]
     let rows: [(JSONValue, String)] = [
       (pod("p", priority: 1), "Insufficient cpu."),
@@ -102,7 +102,7 @@ import Testing
     }
   }
 
-  @Test func `a budget is kept, except for a system-critical pod`() {
+  @Test func `only a system-critical pod may violate a disruption budget`() {
     let protectedPods = [pod("k1", on: "n1", app: "kept"), pod("k2", on: "n1", app: "kept")]
     let urgent = [pod("p", priority: 9), pod("q", priority: 9)]
     var none = scenario(protectedPods + urgent + [budget(allowing: 0, of: 2)])
@@ -116,7 +116,7 @@ import Testing
     #expect(victims(scenario(spared + [urgent[0]])) == ["free"])
   }
 
-  @Test func `a pod spares those that it must be near, and takes all that it must be apart from`() {
+  @Test func `preemption spares affinity targets, and evicts all anti-affinity conflicts`() {
     let full = [pod("d1", on: "n1", app: "db"), pod("d2", on: "n1", app: "db")]
     #expect(
       victims(scenario(full + [pod("p", priority: 9, spec: affinity("podAffinity", to: "db"))]))
@@ -125,14 +125,14 @@ import Testing
     #expect(victims(scenario(full + [apart])) == ["d1", "d2"])
   }
 
-  @Test func `the next scheduler takes no further victim`() {
+  @Test func `a new scheduler leader evicts no additional victim`() {
     let scenario = scenario(
       nodes: 2, [pod("a", on: "n1", cpu: 4), pod("b", on: "n2", cpu: 4), pod("p", priority: 9)])
     #expect(victims(scenario).count == 1)
     #expect(scenario.plan(Scheduler(), .everything).steps == [])
   }
 
-  @Test func `a nominated pod does not take the room that was made for another`() {
+  @Test func `a nominated pod does not use the capacity that was freed for another`() {
     let nominated = [("p", "n1"), ("q", "n2")].map { name, node in
       pod(name, priority: 9).setting(["status", "nominatedNodeName"], .string(node))
     }
@@ -142,7 +142,7 @@ import Testing
     #expect(victims(scenario) == ["a"] && scenario.pod("q")?.pod?.node == "n2")
   }
 
-  @Test func `a pod of still higher priority takes the room, and the nomination ends`() {
+  @Test func `a higher-priority pod takes the freed capacity, and the nomination is cleared`() {
     var scenario = scenario([pod("a", on: "n1", cpu: 4), pod("p", cpu: 4, priority: 5)])
     scenario.put(pod("q", cpu: 4, priority: 9))
     removeVictims(&scenario)
@@ -161,7 +161,7 @@ import Testing
     }
   }
 
-  @Test func `a group starts whole or not at all`() {
+  @Test func `a pod group is scheduled completely or not at all`() {
     var scenario = scenario(members(1...2))
     #expect(
       message(scenario, "g1") == "0/1 nodes are available: pod group g needs 3 pods but has only 2."
@@ -177,7 +177,7 @@ import Testing
     #expect(scenario.view.pods(onNode: "").isEmpty)
   }
 
-  @Test func `a group preempts only if that makes room for all of it`() {
+  @Test func `a pod group preempts only if the whole group then fits`() {
     let low = [pod("a", on: "n1", cpu: 4)]
     #expect(victims(scenario(low + members(1...3, priority: 9))) == [])
     var scenario = scenario(nodes: 2, low + members(1...3, priority: 9))

@@ -6,8 +6,8 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `The report of a node's proxy` {
-  @Test func `shows in the Node's status, and each news is told once`() {
+@Suite struct `The ServiceProxyReady condition` {
+  @Test func `a proxy's report appears in the Node's status, and each change causes one Event`() {
     var scenario = NodeScenario([NodeLifecycle()])
     var report = ProxyReport(mode: "ipvs")
     func conditionField(_ name: String) -> String? {

@@ -9,7 +9,7 @@ import Testing
 
 /// Quotas together with the reconcilers that create pods. Expected behavior:
 /// kubernetes.io/docs/concepts/policy/resource-quotas and the conditions of apps/v1.
-@Suite struct `A quota and who makes pods` {
+@Suite struct `Quotas and workload controllers` {
   private let quotaKey = ObjectKey(.resourceQuota, namespace: "default", name: "q")
   private let setKey = ObjectKey(.replicaSet, namespace: "default", name: "web")
 
@@ -52,7 +52,7 @@ import Testing
   }
 
   @Test(arguments: UInt64(1)...4)
-  func `a ReplicaSet stops at the quota, says so, and goes on when there is room`(
+  func `a ReplicaSet stops at the quota, reports it, and continues when quota is free`(
     seed: UInt64
   ) throws {
     var world = world(seed: seed, podsMax: 2)
@@ -83,7 +83,7 @@ import Testing
   }
 
   @Test(arguments: UInt64(1)...3)
-  func `a Deployment tells of its ReplicaSet's failure`(seed: UInt64) throws {
+  func `a Deployment reports its ReplicaSet's failure`(seed: UInt64) throws {
     var world = world(seed: seed, podsMax: 1)
     world.create(workload("Deployment", replicas: 2))
     world.run(steps: 800)
@@ -100,7 +100,7 @@ import Testing
   }
 
   @Test(arguments: UInt64(1)...4)
-  func `what goes is given back, exactly`(seed: UInt64) throws {
+  func `the usage of deleted pods is released exactly`(seed: UInt64) throws {
     var world = world(seed: seed, podsMax: 8)
     world.create(workload("ReplicaSet", replicas: 6))
     world.runUntilIdle()
@@ -118,7 +118,7 @@ import Testing
   }
 
   /// The previous leader may have stopped between a pod's termination and the recount.
-  @Test func `a new leader counts each quota anew`() throws {
+  @Test func `a new leader recounts each quota`() throws {
     func quota(used: String, revision: Int64) throws -> StoredObject {
       let json: JSONValue = [
         "apiVersion": "v1", "kind": "ResourceQuota",
@@ -143,7 +143,7 @@ import Testing
     #expect(counted["status"]?["used"] == ["pods": "0"])
   }
 
-  @Test func `the system's priority classes are made, and nobody deletes them`() throws {
+  @Test func `the system priority classes are created, and cannot be deleted`() throws {
     var world = World([SystemClassReconciler()])
     world.runUntilIdle()
     let names = ["system-cluster-critical", "system-node-critical"]

@@ -66,7 +66,7 @@ import Testing
     }
   }
 
-  @Test func `depend on which pods count`() throws {
+  @Test func `the proposed replica count depends on which pods are counted`() throws {
     let cases: [(String, [Member], String)] = [
       ("twice the target", [80, 120], "4"), ("a tenth above", [55, 55], "2"),
       ("more than a tenth above", [56, 56], "3"),
@@ -94,7 +94,7 @@ import Testing
     #expect(try outcome([starting], memory) == "2")
   }
 
-  @Test func `depend on which containers count`() throws {
+  @Test func `the proposed replica count depends on which containers are counted`() throws {
     func metric(of container: JSONValue) -> JSONValue {
       let source: JSONValue = [
         "name": "cpu", "container": container, "target": ["averageUtilization": 50],

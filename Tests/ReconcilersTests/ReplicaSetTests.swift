@@ -88,7 +88,7 @@ import Testing
 
   // MARK: - Creating pods
 
-  @Test func `slows down when its pods keep being rejected`() {
+  @Test func `pod creation backs off when the pods keep being rejected`() {
     let rows: [(failed: Int, age: Int64, wait: Int64?)] = [
       (5, 0, nil), (6, 0, 1), (6, 1, nil), (10, 1, 3), (200, 10, 50), (200, 601, nil),
     ]
@@ -106,7 +106,7 @@ import Testing
     }
   }
 
-  @Test func `missing pods are made from the template, each in a Txn of its own`() throws {
+  @Test func `missing pods are created from the template, each in its own Txn`() throws {
     let plan = plan([set(3), running("one")])
     #expect(plan.order == .independent)
     #expect(plan.steps.count == 2)
@@ -137,11 +137,11 @@ import Testing
     #expect(names.count == 2)
   }
 
-  @Test func `at most 500 at once`() {
+  @Test func `one plan creates at most 500 pods`() {
     #expect(plan([set(1200)]).steps.count == 500)
   }
 
-  @Test func `ended and terminating pods are not counted; failed ones are replaced`() {
+  @Test func `terminal and terminating pods are not counted, and failed ones are replaced`() {
     let terminating = pod(
       "leaving", node: "n1", phase: "Running",
       [(["metadata", "deletionTimestamp"], "2026-01-01T00:00:00Z")])
@@ -153,20 +153,20 @@ import Testing
     #expect(plan.steps.first?.event?.reason == "SuccessfulCreate")
   }
 
-  @Test func `while it is being deleted it only counts its pods`() {
+  @Test func `a ReplicaSet that is being deleted only updates its pod counts`() {
     let terminating = set(3, [(["metadata", "deletionTimestamp"], "2026-01-01T00:00:00Z")])
     let plan = plan([terminating, running("p"), pod("orphan", owner: nil)])
     #expect(plan.steps.count == 1)
     #expect(written(plan)?["replicas"] == 1 && written(plan)?["readyReplicas"] == 1)
   }
 
-  @Test func `nothing is done for what is no ReplicaSet`() {
+  @Test func `a key that is not a ReplicaSet causes no write`() {
     #expect(plan([]) == .nothing)
     var context = PlanContext(now: now, random: PRNG(seed: 1))
     #expect(reconciler.reconcile(.everything, in: ClusterView(), context: &context) == .nothing)
   }
 
-  @Test func `no pods are tried in a namespace on its way out`() {
+  @Test func `no pods are created in a terminating namespace`() {
     let terminating = StoredObject.of([
       "apiVersion": "v1", "kind": "Namespace",
       "metadata": ["name": "a", "deletionTimestamp": "2026-01-01T00:00:00Z"],
@@ -183,7 +183,7 @@ import Testing
       (["spec", "selector", "matchLabels"], ["app": "other"]),
       (["spec", "template", "metadata", "labels"], [1]), (["spec", "template"], 5),
     ] as [([String], JSONValue?)])
-  func `a nonsense object is left alone`(path: [String], value: JSONValue?) {
+  func `a malformed ReplicaSet causes no write`(path: [String], value: JSONValue?) {
     #expect(plan([set(3, [(path, value)]), running("one")]) == .nothing)
   }
 
@@ -203,13 +203,13 @@ import Testing
     #expect(plan.steps.first?.guards == [.unchanged(set(1))])
   }
 
-  @Test func `a pod of another controller is left alone`() {
+  @Test func `a pod of another controller is not adopted`() {
     let plan = plan([set(1), pod("theirs", owner: "other")])
     #expect(plan.steps.count == 1)
     #expect(plan.steps.first?.event?.reason == "SuccessfulCreate")
   }
 
-  @Test func `a pod whose labels match no longer is released, and one made in its place`() {
+  @Test func `a pod whose labels no longer match is released and replaced`() {
     let relabeled = pod("strayed", labels: ["app": "debug"])
     let plan = plan([set(1), relabeled])
     #expect(plan.steps.count == 2)
@@ -221,7 +221,7 @@ import Testing
     #expect(plan.steps.last?.event?.reason == "SuccessfulCreate")
   }
 
-  @Test func `who is to be planned when a pod changes`() {
+  @Test func `a pod change queues its owner, or the sets that could adopt it`() {
     let view = ClusterView([set(1), pod("own")])
     let other = pod("x", owner: "elsewhere")
     let own = pod("own")
@@ -243,7 +243,7 @@ import Testing
     deleted(plan([set(1), left, right]))
   }
 
-  @Test func `the surplus goes in Kubernetes' order`() {
+  @Test func `excess pods are deleted in Kubernetes' order`() {
     let bound = pod("a", node: "n1")
     #expect(victim(bound, pod("b")) == ["b"])
     let unknown = pod("b", node: "n1", phase: "Unknown")
@@ -285,7 +285,7 @@ import Testing
     #expect(victim(running("b"), running("a")) == ["a"])
   }
 
-  @Test func `the node with more pods of the deployment gives first`() {
+  @Test func `pods are deleted first from the node with more pods of the deployment`() {
     let deployment: JSONValue = [
       [
         "apiVersion": "apps/v1", "kind": "Deployment", "name": "web", "uid": "d",
@@ -306,7 +306,7 @@ import Testing
     #expect(deleted(plan([owned, sibling, one, two, theirs])) == ["two"])
   }
 
-  @Test func `what is deleted is told, and only while the number holds`() {
+  @Test func `a pod deletion records an Event, and is guarded by the ReplicaSet`() {
     let plan = plan([set(0), running("one")])
     #expect(plan.steps.first?.event?.message == "Deleted pod: one")
     #expect(plan.steps.first?.event?.reason == "SuccessfulDelete")
@@ -315,7 +315,7 @@ import Testing
 
   // MARK: - Status
 
-  @Test func `the status counts, and is written only when it differs`() throws {
+  @Test func `the status has the pod counts, and is written only when it changes`() throws {
     let pods = [
       running("one"), pod("two", node: "n1", phase: "Running", readySince: 2),
       pod("three", labels: ["app": "web", "tier": "x"]),
@@ -335,7 +335,7 @@ import Testing
     #expect(again.requeueAfter == .seconds(3))
   }
 
-  @Test func `zero counts are left out, replicas is not`() throws {
+  @Test func `zero counts are omitted from the status, except for replicas`() throws {
     let status = try #require(written(plan([set(0)])))
     #expect(.object(status) == ["replicas": 0, "terminatingReplicas": 0, "observedGeneration": 3])
   }
@@ -343,7 +343,7 @@ import Testing
   // MARK: - Randomized scenarios
 
   @Test(arguments: 1...20 as ClosedRange<UInt64>)
-  func `however late its views, pods never exceed what was asked`(seed: UInt64) {
+  func `the pods never exceed the desired replicas, even with stale views`(seed: UInt64) {
     var world = World([reconciler], seed: seed)
     world.create(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "a"]])
     world.create(.object(set(4, [(["metadata", "uid"], nil)]).json))
@@ -374,7 +374,7 @@ import Testing
     #expect(world.rejections.allSatisfy { $0 == .notFound(.namespace, name: "a") })
   }
 
-  @Test func `the end of a history stays as it is`() {
+  @Test func `a converged ReplicaSet causes no further writes`() {
     var world = World([reconciler])
     world.create(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "a"]])
     world.create(.object(set(3, [(["metadata", "uid"], nil)]).json))

@@ -8,7 +8,9 @@ import Testing
 /// The same decisions as in `The replicaset reconciler`, for ReplicationControllers.
 @Suite struct `A ReplicationController` {
   @Test(arguments: [false, true])
-  func `adopts, makes, releases and deletes pods by its plain selector`(restarts: Bool) {
+  func `a ReplicationController adopts, creates, releases and deletes pods by selector`(
+    restarts: Bool
+  ) {
     var world = World([ReplicaSetReconciler.replicationControllers, ReplicaSetReconciler()])
     world.restartsAfterEachWrite = restarts
     let key = ObjectKey(.replicationController, namespace: "a", name: "web")

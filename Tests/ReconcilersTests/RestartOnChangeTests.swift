@@ -5,7 +5,7 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `Restarts for changed variables` {
+@Suite struct `Restart on configuration change` {
   private func source(_ kind: String, _ name: String, _ value: String) -> JSONValue {
     [
       "kind": .string(kind), "metadata": ["namespace": "default", "name": .string(name)],
@@ -14,7 +14,9 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func `the template changes with the data behind its variables`(isEnabled: Bool) throws {
+  func `the template changes when the data of its environment variables changes`(isEnabled: Bool)
+    throws
+  {
     let variables: JSONValue = [["configMapRef": ["name": "env"]], ["secretRef": ["name": "db"]]]
     let spec: JSONValue = [
       "containers": [["name": "c", "image": "a:1", "envFrom": variables]],

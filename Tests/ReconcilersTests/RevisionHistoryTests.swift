@@ -20,7 +20,7 @@ import Testing
   }
 
   @Test(arguments: SetWorld.seeds)
-  func `going back renumbers, and only unused revisions are trimmed`(seed: UInt64) {
+  func `a rollback renumbers the revision, and only unused revisions are deleted`(seed: UInt64) {
     for (controller, spec) in sets {
       var set = SetWorld(controller, spec: spec, seed: seed)
       set.roll(to: "b")
@@ -47,7 +47,7 @@ import Testing
   }
 
   @Test(arguments: SetWorld.seeds)
-  func `a name that is taken counts as a collision`(seed: UInt64) throws {
+  func `a revision name that is in use counts as a collision`(seed: UInt64) throws {
     for (controller, spec) in sets {
       var set = SetWorld(controller, spec: spec, seed: seed)
       let first = try #require(set.world.store.objects(.controllerRevision).first?.objectKey)
@@ -62,7 +62,7 @@ import Testing
   }
 
   @Test(arguments: SetWorld.seeds)
-  func `a set that is made anew adopts its orphans and restarts none`(seed: UInt64) {
+  func `a recreated set adopts its orphaned pods and restarts none`(seed: UInt64) {
     for (controller, spec) in sets {
       var set = SetWorld(controller, spec: spec, seed: seed)
       let before = set.pods.map(\.meta.uid)
@@ -77,7 +77,7 @@ import Testing
     }
   }
 
-  @Test func `a selector that names one of the controller's labels makes nothing without end`() {
+  @Test func `a selector that uses a controller label does not cause endless creations`() {
     let rows: [(any SetController, label: JSONValue, revisions: Int)] = [
       (StatefulSetReconciler(), "controller.kubernetes.io/hash", 0),
       (DaemonSetReconciler(), "controller-revision-hash", 0),

@@ -8,7 +8,7 @@ import Testing
 
 /// End-to-end rollouts: the deployment and replicaset reconcilers share one store, their views lag
 /// independently, and the Deployment's guarantees are checked at every revision.
-@Suite struct `Histories of rollouts` {
+@Suite struct `Randomized rollouts` {
   let key = ObjectKey(.deployment, namespace: "a", name: "web")
 
   func world(_ seed: UInt64, strategy: JSONValue, replicas: Int64 = 8) -> World {
@@ -99,7 +99,7 @@ import Testing
   }
 
   @Test(arguments: 1...12 as ClosedRange<UInt64>)
-  func `scaled, paused and robbed of pods meanwhile, it ends where it should`(seed: UInt64) {
+  func `a rollout converges despite scaling, pauses and pod deletions`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var world = world(
       seed,
@@ -138,7 +138,7 @@ import Testing
   }
 
   @Test(arguments: 1...4 as ClosedRange<UInt64>)
-  func `recreate never has pods of two templates`(seed: UInt64) {
+  func `the Recreate strategy never has pods of two templates`(seed: UInt64) {
     var world = world(seed, strategy: ["type": "Recreate"])
     world.check = { view, revision in
       let images = view.objects(.pod).map { $0.json["spec"]?["containers"]?[0]?["image"]?.string }
@@ -150,7 +150,7 @@ import Testing
     #expect(isComplete(world.store, 8))
   }
 
-  @Test func `a rollout to what never gets ready keeps what is available, and is late`() {
+  @Test func `a rollout whose pods never become ready keeps available pods, and times out`() {
     var world = world(
       3,
       strategy: ["type": "RollingUpdate", "rollingUpdate": ["maxSurge": 1, "maxUnavailable": 1]])

@@ -79,13 +79,15 @@ private struct ConfiguredDeployment {
   var reverts: Int { world.store.objects(.event).count { $0.json["reason"] == "RolloutReverted" } }
 }
 
-@Suite struct `Rollouts that annotations ask for` {
+@Suite struct `Rollout options` {
   let rolls = "rollout-on-change"
   let reverts = "revert-on-failure"
   let red = "v1 red AAAA"
 
   @Test(arguments: 1...2 as ClosedRange<UInt64>)
-  func `a steered template gets pods by order alone, until the switch goes`(seed: UInt64) throws {
+  func `with a replica override, a new template gets pods only as the override specifies`(
+    seed: UInt64
+  ) throws {
     var app = ConfiguredDeployment(seed, options: ["strategy"])
     if app.world.store[ObjectKey(.namespace, name: "kube-system")] == nil {
       app.world.create([
@@ -112,8 +114,9 @@ private struct ConfiguredDeployment {
   }
 
   @Test(arguments: 1...2 as ClosedRange<UInt64>)
-  func `configuration goes to a canary, then to all, and comes back with its revision`(seed: UInt64)
-  {
+  func `new configuration goes to a canary, then to all pods, and is restored by an undo`(
+    seed: UInt64
+  ) {
     var app = ConfiguredDeployment(seed, options: [rolls])
     let first = app.world.store[ConfiguredDeployment.web]?.json["spec"]?["template"]
     #expect(first?["spec"]?["volumes"]?[0]?["configMap"]?["name"] == "paint")
@@ -136,7 +139,8 @@ private struct ConfiguredDeployment {
   }
 
   @Test(arguments: [0, 1, 3] as [Int64])
-  func `a canary replaces an earlier one, and copies go with their revisions`(surge: Int64) {
+  func `a canary replaces an earlier one, and copies are deleted with their revisions`(surge: Int64)
+  {
     let bounds: JSONValue = ["maxSurge": .number(surge), "maxUnavailable": 2]
     var app = ConfiguredDeployment(
       UInt64(surge), options: [rolls], strategy: ["rollingUpdate": bounds])
@@ -172,7 +176,7 @@ private struct ConfiguredDeployment {
   }
 
   @Test(arguments: 1...2 as ClosedRange<UInt64>)
-  func `a Deployment that is orphaned and made anew keeps its pods and copies`(seed: UInt64) throws
+  func `a Deployment that is orphaned and recreated keeps its pods and copies`(seed: UInt64) throws
   {
     var app = ConfiguredDeployment(seed, options: [rolls])
     let pods = app.world.store.objects(.pod).map(\.meta.uid)
@@ -193,7 +197,9 @@ private struct ConfiguredDeployment {
     #expect(app.world.store.objects(.secret).map { $0.meta.controller != nil } == [false, true])
   }
 
-  @Test func `a revision whose copy is gone is no way back, and an undo says so`() throws {
+  @Test func `a revision with a deleted copy is not reverted to, and an undo warns about it`()
+    throws
+  {
     var app = ConfiguredDeployment(1, options: [rolls, reverts])
     let first = app.world.store[ConfiguredDeployment.web]?.json["spec"]?["template"]
     let copy = try #require(app.world.store.objects(.configMap).last?.objectKey)
@@ -208,7 +214,7 @@ private struct ConfiguredDeployment {
   }
 
   @Test(arguments: 1...4 as ClosedRange<UInt64>)
-  func `a revert goes to the last complete revision, and never back and forth`(seed: UInt64) {
+  func `a revert returns to the last complete revision, and never alternates`(seed: UInt64) {
     var app = ConfiguredDeployment(
       seed, options: [], strategy: seed > 2 ? ["type": "Recreate"] : [:])
     app.broken.insert("worse")
@@ -231,7 +237,7 @@ private struct ConfiguredDeployment {
     #expect(app.reverts == 4)
   }
 
-  @Test func `every field that names configuration is pinned, and no credential`() throws {
+  @Test func `every configuration reference is pinned, but no credential`() throws {
     let text = """
       {"metadata": {"annotations": {"keelson.dev/configuration": "ConfigMap/c=c2,=/,Secret/s=s2"}},
        "spec": {"imagePullSecrets": [{"name": "s"}],

@@ -11,7 +11,7 @@ import Testing
     return try SchedulerConfiguration(YAMLDocument.documents(in: Bytes(head + body))[0].value)
   }
 
-  @Test func `gives weights that decide where a pod goes`() throws {
+  @Test func `configured plugin weights decide where a pod is scheduled`() throws {
     let avoid: JSONValue = ["taints": [["key": "k", "effect": "PreferNoSchedule"]]]
     let heavy = "profiles: [{plugins: {score: {enabled: [{name: NodeResourcesFit, weight: 9}]}}}]"
     let off = "profiles: [{plugins: {score: {disabled: [{name: TaintToleration}]}}}]"
@@ -26,7 +26,8 @@ import Testing
     }
   }
 
-  @Test func `without the default profile is that of a further scheduler`() throws {
+  @Test func `a configuration without the default profile defines an additional scheduler`() throws
+  {
     let configuration = try read(
       """
       leaderElection: {leaderElect: false}
@@ -60,7 +61,9 @@ import Testing
       "profiles[0].plugins.filter.disabled[0]", "filter plugins are always enabled"
     ),
   ])
-  func `is refused with the field that is wrong`(body: String, path: String, message: String) {
+  func `an invalid configuration is rejected with the path of the invalid field`(
+    body: String, path: String, message: String
+  ) {
     let problem = #expect(throws: JSONFieldError.self) { try read(body) }
     #expect(problem?.path == path && problem?.reason.contains(message) == true)
   }

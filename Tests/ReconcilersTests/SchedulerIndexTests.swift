@@ -88,7 +88,7 @@ import Testing
   }
 
   @Test(arguments: 1...UInt64(25))
-  func `has the snapshot that is made anew, and leaves no pod that a fresh one would place`(
+  func `an updated index equals a rebuilt one, and leaves no schedulable pod pending`(
     seed: UInt64
   ) throws {
     var churn = Churn(seed: seed)
@@ -108,7 +108,7 @@ import Testing
   }
 
   @Test(arguments: 1...UInt64(10))
-  func `ranks first a node that scores best of all`(seed: UInt64) throws {
+  func `the node ranking returns a node with the highest score`(seed: UInt64) throws {
     var churn = Churn(seed: seed)
     for _ in 0..<40 { churn.changeNode(of: 20) }
     var search = NodeSearch()
@@ -132,7 +132,7 @@ import Testing
     }
   }
 
-  @Test func `looks at a waiting pod again only after a change that could help`() throws {
+  @Test func `an unschedulable pod is retried only after a change that could help`() throws {
     var scenario = NodeScenario([Scheduler()])
     scenario.put(nodeObject("n1", cpu: "2"))
     scenario.put(nodeObject("n2", spec: ["unschedulable": true]))

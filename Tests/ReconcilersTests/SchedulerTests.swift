@@ -6,7 +6,7 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `Where pods go` {
+@Suite struct `The scheduler` {
   private let scheduler = Scheduler()
 
   /// Returns the node that the pod `p` is bound to, or its unschedulable message.
@@ -21,7 +21,7 @@ import Testing
 
   // MARK: - Binding
 
-  @Test func `a bind compares the pod and the node, and is told`() throws {
+  @Test func `a bind compares the pod and the node, and records an Event`() throws {
     var scenario = NodeScenario()
     scenario.put(nodeObject("n1"))
     scenario.put(podObject("p"))
@@ -43,7 +43,7 @@ import Testing
     #expect(scenario.plan(scheduler, .everything) == .nothing)
   }
 
-  @Test func `a node cordoned meanwhile gets no pod`() throws {
+  @Test func `a node that was cordoned after planning gets no pod`() throws {
     var scenario = NodeScenario()
     scenario.put(nodeObject("n1"))
     scenario.put(podObject("p"))
@@ -59,7 +59,9 @@ import Testing
     podObject("p", status: ["phase": "Failed"]),
     podObject("p", node: "n9"),
   ])
-  func `not every pod is this scheduler's to place`(_ pod: JSONValue) {
+  func `gated, terminating, terminal, bound and other schedulers' pods are skipped`(
+    _ pod: JSONValue
+  ) {
     var scenario = NodeScenario([scheduler])
     scenario.put(nodeObject("n1"))
     scenario.put(pod)
@@ -67,7 +69,7 @@ import Testing
     #expect(scenario.committed.isEmpty)
   }
 
-  @Test func `what a plan has placed counts for the next pod of it`() {
+  @Test func `a placement counts for the later pods of the same plan`() {
     var scenario = NodeScenario([scheduler])
     for name in ["n1", "n2"] { scenario.put(nodeObject(name, cpu: "1")) }
     for index in 0..<3 { scenario.put(podObject("p\(index)", requests: ["cpu": "600m"])) }
@@ -79,7 +81,7 @@ import Testing
     #expect(plan.steps.count == 3)
   }
 
-  @Test func `higher priority first, then age, then name`() {
+  @Test func `pods are scheduled by priority, then age, then name`() {
     var scenario = NodeScenario()
     scenario.put(nodeObject("n1", cpu: "1"))
     let request: JSONValue = ["cpu": "400m"]
@@ -95,7 +97,7 @@ import Testing
     #expect(bound == ["d", "b"])
   }
 
-  @Test func `the same seed draws the same nodes, another one others`() {
+  @Test func `the same seed selects the same nodes, and another seed selects others`() {
     func nodes(seed: UInt64) -> [String?] {
       var scenario = NodeScenario([scheduler], seed: seed)
       for index in 0..<8 { scenario.put(nodeObject("n\(index)")) }
@@ -109,7 +111,7 @@ import Testing
 
   // MARK: - Filters, with Kubernetes' messages
 
-  @Test func `each reason is counted, and they are sorted as texts`() {
+  @Test func `the message counts the nodes for each reason, sorted as strings`() {
     let tainted: JSONValue = ["taints": [["key": "a", "value": "b", "effect": "NoSchedule"]]]
     let nodes = [
       nodeObject("n1", cpu: "1"), nodeObject("n2", spec: tainted), nodeObject("n3", spec: tainted),
@@ -119,7 +121,7 @@ import Testing
         == "0/3 nodes are available: 1 Insufficient cpu, 2 node(s) had untolerated taint {a: b}.")
   }
 
-  @Test func `without nodes there is no reason to count`() {
+  @Test func `a cluster without nodes gives the message that no nodes are available`() {
     #expect(outcome([], [podObject("p")]) == "no nodes available to schedule pods")
   }
 
@@ -166,7 +168,7 @@ import Testing
   ]
 
   @Test(arguments: filterFailures.indices)
-  func `a node says why`(_ index: Int) {
+  func `each filter reports Kubernetes' reason for rejecting a node`(_ index: Int) {
     let row = Self.filterFailures[index]
     #expect(outcome([row.node], [row.pod]) == "0/1 nodes are available: 1 \(row.reason).")
   }
@@ -212,11 +214,11 @@ import Testing
   ]
 
   @Test(arguments: tolerated.indices)
-  func `a node that will do`(_ index: Int) {
+  func `a pod is bound to a node that passes the filters`(_ index: Int) {
     #expect(outcome([Self.tolerated[index].node], [Self.tolerated[index].pod]) == "n")
   }
 
-  @Test func `five resources are honoured at once, up to the last unit`() {
+  @Test func `five resources are checked together, exactly to the last unit`() {
     let all: JSONValue = [
       "cpu": "2", "memory": "2Gi", "ephemeral-storage": "9Gi", "hugepages-2Mi": "4Mi",
       "a.io/b": "2",
@@ -245,7 +247,7 @@ import Testing
     }
   }
 
-  @Test func `a host's port is given once`() {
+  @Test func `a host port is assigned to only one pod`() {
     func ports(_ port: JSONValue, _ address: JSONValue? = nil) -> JSONValue {
       var object = JSONObject()
       object["containerPort"] = 80
@@ -262,7 +264,7 @@ import Testing
       outcome([nodeObject("n")], [other, podObject("p", spec: ports(8080, "10.0.0.2"))]) == "n")
   }
 
-  @Test func `ended pods take nothing, those on their way out still do`() {
+  @Test func `terminal pods use no resources, but terminating pods still do`() {
     let terminated = podObject(
       "q", node: "n", requests: ["cpu": "1"], status: ["phase": "Succeeded"])
     let terminating = podObject(
@@ -315,7 +317,7 @@ import Testing
       requirements(["containers": containers, "overhead": ["cpu": "25m"]]).requests.cpuMilli == 525)
   }
 
-  @Test func `nonsense asks for nothing, and too much fits nowhere`() {
+  @Test func `malformed requests count as zero, and huge requests fit on no node`() {
     #expect(requirements(["containers": "x", "tolerations": 3, "nodeSelector": [1]]) == .none)
     let huge = requirements([
       "containers": [
@@ -331,12 +333,12 @@ import Testing
 
   // MARK: - Scores
 
-  @Test func `the emptier node is better`() {
+  @Test func `the less allocated node is preferred`() {
     let full = podObject("q", node: "n1", requests: ["cpu": "3", "memory": "6Gi"])
     #expect(outcome([nodeObject("n1"), nodeObject("n2")], [full, podObject("p")]) == "n2")
   }
 
-  @Test func `processor and memory are taken to like shares`() {
+  @Test func `the node with more balanced CPU and memory usage is preferred`() {
     // Both nodes are equally full overall. A pod that requests only CPU balances the second one.
     let one = podObject("q1", node: "n1", requests: ["cpu": "2", "memory": "0"])
     let two = podObject("q2", node: "n2", requests: ["cpu": "0", "memory": "4Gi"])
@@ -361,7 +363,7 @@ import Testing
     #expect(counts == [2, 2, 2, 2, 2])
   }
 
-  @Test func `preferences weigh, and taints to be avoided weigh more`() {
+  @Test func `preferred affinity affects the score, and PreferNoSchedule taints weigh more`() {
     let ssd: JSONValue = ["disk": "ssd"]
     let preference: JSONValue = [
       "affinity": [
@@ -387,7 +389,7 @@ import Testing
 
   private static let annotation = "keelson.dev/scheduling-verdicts"
 
-  @Test func `a pod that fits nowhere is told once, with every node's verdict`() throws {
+  @Test func `an unschedulable pod is reported once, with every node's verdict`() throws {
     var scenario = NodeScenario([scheduler])
     scenario.put(nodeObject("n1", cpu: "1"))
     scenario.put(nodeObject("n2", spec: ["unschedulable": true]))
@@ -433,7 +435,7 @@ import Testing
     #expect(scenario.events == ["FailedScheduling"])
   }
 
-  @Test func `many nodes are named up to a bound`() throws {
+  @Test func `the verdicts list a limited number of nodes`() throws {
     var scenario = NodeScenario([scheduler])
     for index in 0..<60 { scenario.put(nodeObject("n\(index)", cpu: "1")) }
     try scenario.create(podObject("p", requests: ["cpu": "2"]))
@@ -443,7 +445,7 @@ import Testing
     #expect(kept["nodes"]?.object?.count == 50 && kept["more"] == 10)
   }
 
-  @Test func `a node that frees or appears lets a waiting pod go on`() throws {
+  @Test func `a pending pod is scheduled when capacity is freed or a node is added`() throws {
     var scenario = NodeScenario([scheduler])
     scenario.put(nodeObject("n1", cpu: "1"))
     scenario.put(podObject("q", node: "n1", requests: ["cpu": "1"]))
@@ -457,7 +459,7 @@ import Testing
 
   // MARK: - Many pods
 
-  @Test func `a thousand pods over a hundred nodes are planned at once`() {
+  @Test func `a thousand pods are scheduled on a hundred nodes in one plan`() {
     var scenario = NodeScenario()
     for index in 0..<100 { scenario.put(nodeObject("n\(index)")) }
     let owner: JSONValue = [
@@ -476,7 +478,7 @@ import Testing
     #expect(counts.count == 100 && counts.values.allSatisfy { $0 == 10 })
   }
 
-  @Test func `a hundred pods that fit nowhere are told once`() throws {
+  @Test func `a hundred unschedulable pods are each reported once`() throws {
     var scenario = NodeScenario([scheduler])
     for index in 0..<100 { scenario.put(nodeObject("n\(index)", cpu: "1")) }
     for index in 0..<100 {

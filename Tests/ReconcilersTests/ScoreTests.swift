@@ -35,7 +35,7 @@ import Testing
     }
   }
 
-  @Test func `LeastAllocated and MostAllocated take the mean of processor and memory`() throws {
+  @Test func `LeastAllocated and MostAllocated use the mean of CPU and memory`() throws {
     // With the pod, n1 is 50 % and 75 % full, and n2 25 % and 50 %.
     let objects = [
       nodeObject("n1"), nodeObject("n2"),
@@ -67,7 +67,7 @@ import Testing
     #expect(try scores(.nodeResourcesFit, objects, by: .packing(by: resources)) == [5972, 6944])
   }
 
-  @Test func `BalancedAllocation takes off half the distance of the two shares`() throws {
+  @Test func `BalancedAllocation subtracts half the difference of the two utilizations`() throws {
     let objects = [
       nodeObject("n1"), nodeObject("n2"), podObject("q", node: "n1", requests: ["cpu": "2"]),
       podObject("p", requests: ["cpu": "1", "memory": "2Gi"]),
@@ -75,7 +75,7 @@ import Testing
     #expect(try scores(.balancedAllocation, objects) == [7500, 10_000])
   }
 
-  @Test func `TaintToleration counts the taints to be avoided that are not tolerated`() throws {
+  @Test func `TaintToleration counts the untolerated PreferNoSchedule taints`() throws {
     let nodes = [["c"], ["a", "c"], ["a", "b"]].enumerated().map { number, keys in
       let taints = keys.map { ["key": .string($0), "effect": "PreferNoSchedule"] as JSONValue }
       return nodeObject("n\(number)", spec: ["taints": .array(taints)])
@@ -110,7 +110,7 @@ import Testing
     ]
   }
 
-  @Test func `InterPodAffinity weighs each pod nearby, and others' wishes too`() throws {
+  @Test func `InterPodAffinity weighs each nearby pod, and other pods' preferences too`() throws {
     let affinity: JSONValue = [
       "podAffinity": preference(for: "db", weight: 100),
       "podAntiAffinity": preference(for: "log", weight: 50),
@@ -125,7 +125,7 @@ import Testing
         == [10_000, 0, 2000, 3000])
   }
 
-  @Test func `ScheduleAnyway prefers the emptier zone, and a zone to none`() throws {
+  @Test func `ScheduleAnyway prefers the emptier zone, and any zone to none`() throws {
     let constraint: JSONValue = [
       "maxSkew": 1, "topologyKey": "topology.kubernetes.io/zone",
       "whenUnsatisfiable": "ScheduleAnyway", "labelSelector": ["matchLabels": ["app": "web"]],

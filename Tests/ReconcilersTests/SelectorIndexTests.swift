@@ -25,7 +25,8 @@ import Testing
     ]
   }
 
-  @Test(arguments: 0..<10) func `they agree with a scan after any changes`(seed: UInt64) {
+  @Test(arguments: 0..<10) func `indexed lookups agree with a scan after any changes`(seed: UInt64)
+  {
     var random = PRNG(seed: seed)
     var view = ClusterView(isFullyIndexed: seed > 1)
     for _ in 0..<400 {

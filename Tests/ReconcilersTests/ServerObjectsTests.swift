@@ -8,7 +8,7 @@ import Testing
 @testable import Reconcilers
 
 /// The objects that kube-apiserver creates at startup, and the reconcilers that restore them.
-@Suite struct `Objects of the API server's own` {
+@Suite struct `The API server's built-in objects` {
   private func world(_ reconcilers: any Reconciler...) -> World {
     var world = World([NamespaceReconciler(kinds: [.namespace])] + reconcilers)
     world.runUntilIdle()
@@ -35,7 +35,7 @@ import Testing
     try expect(world, has: .priorityLevel, as: "prioritylevelconfigurations")
   }
 
-  @Test func `flow schemas come back, and are left alone where somebody asks for it`() throws {
+  @Test func `default flow schemas are restored unless autoupdate is disabled`() throws {
     var world = world(FlowControlReconciler())
     let probes = ObjectKey(.flowSchema, name: "probes")
     let precedence = ["spec", "matchingPrecedence"]
@@ -52,7 +52,7 @@ import Testing
     #expect(world.store[probes]?.json["spec"]?["matchingPrecedence"] == 7)
   }
 
-  @Test func `a flow schema whose level is missing says so`() throws {
+  @Test func `a flow schema whose priority level is missing has the Dangling condition`() throws {
     var world = world(FlowControlReconciler())
     let key = ObjectKey(.flowSchema, name: "mine")
     world.create([
@@ -70,7 +70,7 @@ import Testing
     #expect(dangling()?["status"] == "False" && dangling()?["reason"] == "Found")
   }
 
-  @Test func `APIServices are those of a fresh Kubernetes, and made right by the next start`()
+  @Test func `APIServices match a new Kubernetes cluster, and are restored at the next start`()
     throws
   {
     var world = world(APIServiceReconciler())
@@ -88,7 +88,7 @@ import Testing
     try expect(world, has: .apiService, as: "apiservices")
   }
 
-  @Test func `an APIService that was given a Service keeps it over a start`() {
+  @Test func `an APIService that was given a Service keeps it after a restart`() {
     var world = world(APIServiceReconciler())
     let key = ObjectKey(.apiService, name: "v1beta1.metrics.k8s.io")
     world.edit(key, ["spec", "service"], ["namespace": "kube-system", "name": "metrics-server"])
@@ -120,7 +120,7 @@ import Testing
     #expect(range.json["spec"]?["cidrs"] == ["10.96.0.0/16", "fd00:96::/112"])
   }
 
-  @Test func `every address of a Service has an IPAddress as long as it is taken`() throws {
+  @Test func `every allocated Service address has an IPAddress`() throws {
     var world = world(ServiceAddressReconciler())
     let ports: JSONValue = [["port": 80]]
     world.create(service("web", ["clusterIP": "10.96.0.9", "ports": ports]))
@@ -171,7 +171,7 @@ import Testing
     #expect(world.store[.allocation(.nodePort, name: "30001")] != nil)
   }
 
-  @Test func `the Service kubernetes says where the API servers are`() throws {
+  @Test func `the kubernetes Service has the API servers as its endpoints`() throws {
     let servers = [6443, 6444].map { APIServerInfo.Endpoint(address: "127.0.0.1", port: $0) }
     var world = world(KubernetesServiceReconciler(endpoints: servers))
     let key = ObjectKey(.endpoints, namespace: "default", name: "kubernetes")
@@ -205,7 +205,7 @@ import Testing
     #expect(world.rejections.isEmpty)
   }
 
-  @Test func `other API servers are told how requests are passed on to them`() {
+  @Test func `the request header settings are published for extension API servers`() {
     var info = APIServerInfo()
     (info.proxyCertificates, info.proxyNames) = ("PROXY\n", ["ours"])
     var world = world(AuthenticationTrustReconciler(info))
@@ -225,7 +225,7 @@ import Testing
     #expect(world.store[key]?.json["data"] == expected)
   }
 
-  @Test func `other API servers are told whose clients are good`() throws {
+  @Test func `the client CA is published for extension API servers`() throws {
     var info = APIServerInfo()
     info.clientCertificates = "OURS\n"
     var world = world(AuthenticationTrustReconciler(info))

@@ -20,7 +20,7 @@ import Testing
     }
   }
 
-  @Test func `pods start upwards and stop downwards`() {
+  @Test func `pods start in ascending order and stop in descending order`() {
     expect(
       [:],
       [
@@ -34,7 +34,7 @@ import Testing
     expect(["minReadySeconds": 10], ["0c!": "", "0c+": "+1c", "0a+ 1a+ 2c!": ""])
   }
 
-  @Test func `a set that is being deleted only counts its pods`() throws {
+  @Test func `a terminating StatefulSet only counts its pods`() throws {
     let scene = SetScene(controller, spec: ["replicas": 3], pods: "0c+ 1c~")
     let since = SetScene.time(secondsAgo: 1)
     let terminating = JSONValue.object(scene.set.json).setting(
@@ -49,7 +49,7 @@ import Testing
     #expect(written["status"]?["replicas"] == 2 && written["status"]?["readyReplicas"] == 1)
   }
 
-  @Test func `an update goes downwards within its partition and budget`() {
+  @Test func `an update proceeds in descending order within partition and maxUnavailable`() {
     expect(
       [:],
       [
@@ -70,7 +70,7 @@ import Testing
     expect(["updateStrategy": ["type": "OnDelete"]], ["0a+ 1a+ 2a+": "", "0a+": "+1c", "0b?": ""])
   }
 
-  @Test func `only a pod that was never ready in a broken revision is replaced out of turn`() {
+  @Test func `only a never-ready pod of a broken revision is replaced out of order`() {
     expect(
       [:],
       [
@@ -81,7 +81,7 @@ import Testing
     expect(SetScene.rolling(["partition": 1]), ["0a?": ""])
   }
 
-  @Test func `a set looks again when time alone will change its decision`() {
+  @Test func `a StatefulSet is requeued when its plan depends on elapsed time`() {
     #expect(
       SetScene(controller, spec: ["minReadySeconds": 70], pods: "0c+").plan.requeueAfter
         == .seconds(10))
@@ -107,7 +107,7 @@ import Testing
   }
 
   @Test(arguments: SetWorld.seeds)
-  func `claims outlive an update, and go only as the policy says`(seed: UInt64) {
+  func `claims survive an update and are deleted only by the retention policy`(seed: UInt64) {
     let rows: [(JSONValue, JSONValue, afterScaling: Int, afterDeletion: Int)] = [
       ("Retain", "Retain", 2, 2), ("Retain", "Delete", 1, 1), ("Delete", "Retain", 2, 0),
       ("Delete", "Delete", 1, 0),
@@ -126,7 +126,7 @@ import Testing
   }
 
   @Test(arguments: SetWorld.seeds)
-  func `a change to Retain saves the claims that have no pod`(seed: UInt64) {
+  func `changing the policy to Retain preserves claims that have no pod`(seed: UInt64) {
     var set = makeSetWithClaims(whenDeleted: "Delete", whenScaled: "Retain", seed: seed)
     set.change("replicas", to: 0)
     set.change("persistentVolumeClaimRetentionPolicy", to: ["whenDeleted": "Retain"])
@@ -136,7 +136,7 @@ import Testing
   }
 
   @Test(arguments: SetWorld.seeds)
-  func `a pod waits until its doomed claim is replaced`(seed: UInt64) {
+  func `a pod waits until its terminating claim is replaced`(seed: UInt64) {
     var set = makeSetWithClaims(whenDeleted: "Retain", whenScaled: "Delete", seed: seed)
     let claim = ObjectKey(.persistentVolumeClaim, namespace: "a", name: "my-data-s-1")
     set.world.edit(claim, ["metadata", "finalizers"], ["example.com/hold"])
@@ -149,7 +149,7 @@ import Testing
     #expect(set.world.store[claim]?.meta.owners == [])
   }
 
-  @Test func `a refused pod is told once, and the status is still written`() {
+  @Test func `a rejected pod is reported once, and the status is still written`() {
     var set = SetWorld(controller, seed: 1)
     let invalid: JSONValue = [["name": "c", "image": "allowed only in a template "]]
     set.world.edit(set.key, ["spec", "template", "spec", "containers"], invalid)
@@ -162,7 +162,7 @@ import Testing
     #expect(set.status?["replicas"] == 0)
   }
 
-  @Test func `a budget that allows nothing or more than all is refused`() {
+  @Test func `a maxUnavailable of zero or above 100% is rejected`() {
     for budget: JSONValue in [0, "0%", -1, "101%", "some"] {
       let set = SetWorld(controller, spec: ["replicas": 0], seed: 0)
       let other = SetScene.manifest(.statefulSet, SetScene.rolling(["maxUnavailable": budget]))
@@ -177,7 +177,7 @@ import Testing
     }
   }
 
-  @Test func `a claim whose template names a controller is left to that one`() {
+  @Test func `a claim whose template names a controller keeps that controller`() {
     let owner = OwnerReference(apiVersion: "example.com/v1", kind: "Database", name: "d", uid: "u")
     let meta: JSONValue = ["name": "data", "ownerReferences": [owner.view.value]]
     let set = makeSetWithClaims(whenDeleted: "Delete", whenScaled: "Retain", seed: 1, meta: meta)

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `Claims and volumes on their way out` {
+@Suite struct `Deletion protection of claims and volumes` {
   private let data = ObjectKey(.persistentVolumeClaim, namespace: "default", name: "data")
 
   private func world(_ more: any Reconciler...) -> World {
@@ -33,7 +33,7 @@ import Testing
     ]
   }
 
-  @Test func `a claim that nobody uses goes at once`() {
+  @Test func `an unused claim is deleted immediately`() {
     var world = world()
     #expect(world.store[data]?.meta.finalizers == ["kubernetes.io/pvc-protection"])
     world.delete(data)
@@ -41,7 +41,8 @@ import Testing
     #expect(world.store[data] == nil)
   }
 
-  @Test(arguments: ["Succeeded", nil]) func `a claim stays until its last pod ends or goes`(
+  @Test(arguments: ["Succeeded", nil])
+  func `a claim remains until its last pod finishes or is deleted`(
     _ end: String?
   ) throws {
     var world = world()
@@ -60,7 +61,7 @@ import Testing
     #expect(world.store[data] == nil)
   }
 
-  @Test func `a namespace that holds a claim goes`() {
+  @Test func `a namespace that contains a claim can be deleted`() {
     var world = world()
     world.create(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "w"]])
     world.create([
@@ -75,7 +76,7 @@ import Testing
     #expect(world.store[ObjectKey(.namespace, name: "w")] == nil)
   }
 
-  @Test func `a volume goes once it is bound to no claim`() {
+  @Test func `a volume is deleted once it is not bound to a claim`() {
     var world = world()
     let key = ObjectKey(.persistentVolume, name: "disk")
     world.create([

@@ -5,11 +5,11 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `Binding of claims` {
+@Suite struct `Binding of PersistentVolumeClaims` {
   private typealias Scene = StorageScene
   private let manual: JSONValue = ["storageClassName": "manual"]
 
-  @Test func `a claim gets the least volume that will do`() {
+  @Test func `a claim binds to the smallest volume that satisfies it`() {
     var offered = Scene()
     offered.create([
       Scene.volume("tiny", "500Mi"), Scene.volume("fitting", "2Gi"), Scene.volume("large", "5Gi"),
@@ -40,7 +40,7 @@ import Testing
     }
   }
 
-  @Test func `a claim that waits says why, once, and again when that has expired`() {
+  @Test func `a pending claim gets one event, and another after that event expires`() {
     var start = Scene()
     start.create([
       Scene.storageClass(
@@ -71,7 +71,7 @@ import Testing
     }
   }
 
-  @Test func `the user's default class wins, also for a claim that came before it`() {
+  @Test func `a user's default class takes precedence, also for an earlier claim`() {
     var scene = Scene()
     let path = ["metadata", "annotations"]
     let mark: JSONValue = ["storageclass.kubernetes.io/is-default-class": "true"]
@@ -86,7 +86,7 @@ import Testing
     #expect(classes == ["local-path", "own", "own"])
   }
 
-  @Test func `the built-in class yields to another provisioner's, and comes back after it`() {
+  @Test func `the built-in class is not overwritten, and is recreated after deletion`() {
     var scene = Scene()
     scene.edit(.storageClass, "local-path", ["provisioner"], "rancher.io/local-path")
     #expect(
@@ -95,7 +95,7 @@ import Testing
     #expect(scene.object(.storageClass, "local-path")?.json["provisioner"] == "keelson.dev/local")
   }
 
-  @Test func `a user's volume outlives its claim, and serves again only when it is freed`() {
+  @Test func `a static volume outlives its claim and is reused only after it is freed`() {
     for (policy, phase) in [("Retain", "Released"), ("Delete", "Failed"), ("Recycle", "Failed")] {
       var scene = Scene()
       let volume = Scene.volume("v", "1Gi", ["persistentVolumeReclaimPolicy": .string(policy)])
@@ -108,7 +108,7 @@ import Testing
     }
   }
 
-  @Test func `a claim is lost with its volume, and found with it`() {
+  @Test func `a claim is Lost when its volume is deleted and Bound when it returns`() {
     var scene = Scene()
     scene.create([Scene.volume("v"), Scene.claim("data", manual)])
     scene.delete(.persistentVolume, "v")
@@ -119,7 +119,7 @@ import Testing
     #expect(scene.claim()?.phase == "Bound")
   }
 
-  @Test func `a pod goes where it can have its volumes, or is told why there is no such place`() {
+  @Test func `a pod is scheduled where its volumes are available, or reports why not`() {
     let label: JSONValue = ["key": "kubernetes.io/hostname", "values": ["n2"]]
     let term: JSONValue = ["matchExpressions": [label.setting(["operator"], "In")]]
     let disk = Scene.volume(
@@ -153,7 +153,7 @@ import Testing
     }
   }
 
-  @Test func `a claim for which no volume can be made takes one that comes later`() {
+  @Test func `a claim that cannot be provisioned binds to a volume created later`() {
     var scene = Scene()
     let shared: JSONValue = ["accessModes": ["ReadWriteMany"], "storageClassName": "late"]
     scene.create([Scene.storageClass("late"), Scene.claim("data", shared), Scene.pod()])
@@ -162,7 +162,7 @@ import Testing
     #expect(scene.claim()?.volumeName == "disk" && scene.placement()?.hasPrefix("n") == true)
   }
 
-  @Test func `a pod preempts the lesser one that has its ReadWriteOncePod claim`() {
+  @Test func `a pod preempts a lower-priority pod that uses its ReadWriteOncePod claim`() {
     var scene = Scene()
     scene.create([
       Scene.manifest(.priorityClass, "high", ["value": 100]),
@@ -174,7 +174,7 @@ import Testing
     #expect(stay == [false, true])
   }
 
-  @Test func `a pod that waits for its volume keeps its room`() {
+  @Test func `node capacity stays reserved for a pod that waits for its volume`() {
     var scene = Scene()
     func withLargeCPURequest(_ pod: JSONValue) -> JSONValue {
       let model = podObject("", requests: ["cpu": "3"])

@@ -6,12 +6,12 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `The answer to why` {
+@Suite struct `Explanations of keelson why` {
   private var scene = WhyScene()
 
   private static let start = "start one with 'keelson up' or 'keelson"
 
-  @Test mutating func `after five days without a control plane`() {
+  @Test mutating func `why explains objects after five days without a control plane`() {
     scene.run(WhyScene.workload(.deployment, "old"))
     let old = scene.newestPod
     let node = scene.world.store.objects(.pod).first?.pod?.node ?? ""
@@ -42,7 +42,7 @@ import Testing
         """)
   }
 
-  @Test mutating func `a clock that jumps`() {
+  @Test mutating func `why detects a clock jump`() {
     scene.run(WhyScene.workload(.deployment, "web").setting(["spec", "minReadySeconds"], 10))
     #expect(
       scene.explain(.deployment, "web", clockSkew: -3 * 86_400).sentence == """
@@ -53,7 +53,7 @@ import Testing
     #expect(scene.why(.deployment, "web").hasSuffix("ready for minReadySeconds (10) yet."))
   }
 
-  @Test mutating func `a request that leaves no room for the runtime's overhead`() {
+  @Test mutating func `why explains a request that does not fit because of runtime overhead`() {
     scene.run([
       "apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": ["name": "heavy"],
       "handler": "runc", "overhead": ["podFixed": ["cpu": "250m"]],
@@ -62,7 +62,7 @@ import Testing
     #expect(scene.why(.pod, "p").contains("with a request of 3750m cpu"))
   }
 
-  @Test mutating func `a full node`() {
+  @Test mutating func `why explains a pod that does not fit on a full node`() {
     scene.world.edit(ObjectKey(.node, name: "n2"), ["spec", "unschedulable"], true)
     scene.run(
       ["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "batch"]],
@@ -99,7 +99,7 @@ import Testing
     #expect(scene.explain(.pod, "p").table.map(\.first) == ["NODE", "n1"])
   }
 
-  @Test mutating func `a label or a taint, and none that would reveal the next obstacle`() {
+  @Test mutating func `why suggests a label or a toleration only if the pod would then fit`() {
     let taints: JSONValue = [["key": "gpu", "effect": "NoSchedule"]]
     scene.world.edit(ObjectKey(.node, name: "n2"), ["spec", "taints"], taints)
     let ssd: JSONValue = ["nodeSelector": ["disk": "ssd"]]
@@ -112,7 +112,7 @@ import Testing
         "disk=ssd to n1, or if you tolerate the taint gpu or remove it from n2."))
   }
 
-  @Test mutating func `a label that no node has is named, and a host's facts are not offered`() {
+  @Test mutating func `why names a missing label but does not suggest changing host properties`() {
     scene.run(podObject("p", spec: ["nodeSelector": ["kubernetes.io/arch": "arm64"]]))
     #expect(
       scene.why(.pod, "p") == """
@@ -121,7 +121,7 @@ import Testing
         """)
   }
 
-  @Test mutating func `a group is helped only by what makes room for all of it`() {
+  @Test mutating func `why suggests a fix for a pod group only if the whole group would fit`() {
     let labels: JSONValue = [
       "pod-group.scheduling.sigs.k8s.io/name": "g",
       "pod-group.scheduling.sigs.k8s.io/min-available": "2",
@@ -144,7 +144,7 @@ import Testing
     #expect(scene.why(.pod, "c").contains("min-available of pod group g must be an integer"))
   }
 
-  @Test mutating func `a rollout that waits for its own old pods`() {
+  @Test mutating func `why explains a rollout that is blocked by its own old pods`() {
     scene.run(WhyScene.workload(.deployment, "web", replicas: 2, cpu: "3"))
     let key = StorageScene.key(.deployment, "web")
     scene.world.edit(key, ["spec", "template", "metadata", "annotations"], ["a": "b"])
@@ -155,7 +155,7 @@ import Testing
           "it would fit if a larger maxUnavailable allowed deployment/web to stop 1 old pod first"))
   }
 
-  @Test mutating func `a volume that no node reaches`() {
+  @Test mutating func `why explains a volume that no node can access`() {
     let zone: JSONValue = ["key": "zone", "operator": "In", "values": ["a"]]
     let affinity: JSONValue = ["required": ["nodeSelectorTerms": [["matchExpressions": [zone]]]]]
     scene.run(
@@ -166,7 +166,7 @@ import Testing
         .hasSuffix("of persistentvolume/v; it would fit if you add the label zone=a to n1."))
   }
 
-  @Test mutating func `a spread that counts a tainted node`() {
+  @Test mutating func `why explains a topology spread constraint that counts a tainted node`() {
     let taints: JSONValue = [["key": "control", "effect": "NoSchedule"]]
     scene.world.edit(ObjectKey(.node, name: "n2"), ["spec", "taints"], taints)
     scene.run()
@@ -179,7 +179,7 @@ import Testing
     #expect(scene.why(.deployment, "web").contains("it would fit with nodeTaintsPolicy: Honor"))
   }
 
-  @Test mutating func `an image that never pulls`() {
+  @Test mutating func `why explains an image that cannot be pulled`() {
     scene.run(WhyScene.workload(.deployment, "web"))
     let message = #"Back-off pulling image "a:1": ErrImagePull: manifest unknown"#
     scene.report(
@@ -193,7 +193,7 @@ import Testing
         """)
   }
 
-  @Test mutating func `a pod that always crashes, in whichever state it is met`() {
+  @Test mutating func `why explains a crash-looping pod in every container state`() {
     scene.run(podObject("p"))
     let exit: JSONValue = ["terminated": ["exitCode": 3, "reason": "Error"]]
     for state in [["waiting": ["reason": "CrashLoopBackOff"]], ["running": [:]], exit] {
@@ -206,7 +206,7 @@ import Testing
     }
   }
 
-  @Test mutating func `a quota that is full`() {
+  @Test mutating func `why explains an exhausted quota`() {
     scene.run(StorageScene.manifest(.resourceQuota, "small", ["spec": ["hard": ["cpu": "1"]]]))
     scene.run(WhyScene.workload(.deployment, "web", replicas: 5, cpu: "400m"))
     #expect(
@@ -216,7 +216,7 @@ import Testing
         """)
   }
 
-  @Test mutating func `a finalizer that never goes`() {
+  @Test mutating func `why explains a deletion that is blocked by a finalizer`() {
     let manifest: JSONValue = [
       "apiVersion": "v1", "kind": "ConfigMap",
       "metadata": ["name": "c", "namespace": "shop", "finalizers": ["example.com/backup"]],
@@ -234,7 +234,7 @@ import Testing
         """)
   }
 
-  @Test func `a finalizer's owner is the manager that wrote it`() {
+  @Test func `why names the field manager that added a finalizer`() {
     let fields: JSONValue = ["f:metadata": ["f:finalizers": [#"v:"a.io/b""#: [:]]]]
     let meta: JSONValue = [
       "deletionTimestamp": "2026-09-21T14:13:20Z", "finalizers": ["a.io/b"],
@@ -248,7 +248,7 @@ import Testing
     )
   }
 
-  @Test mutating func `a Job that has failed`() {
+  @Test mutating func `why explains a failed Job`() {
     scene.run(WhyScene.workload(.job, "sum"))
     #expect(
       scene.why(.job, "sum")
@@ -264,7 +264,7 @@ import Testing
         """)
   }
 
-  @Test mutating func `a claim, and the pod that waits for it`() {
+  @Test mutating func `why explains a pending claim and the pod that waits for it`() {
     scene.run()
     scene.run(
       StorageScene.claim("idle"), StorageScene.claim("data", ["storageClassName": "fast"]),
@@ -282,14 +282,14 @@ import Testing
         """)
   }
 
-  @Test mutating func `a pod whose claim names a volume of another class`() {
+  @Test mutating func `why explains a pod whose claim names a volume of another class`() {
     scene.run(
       StorageScene.volume("v"), StorageScene.claim("data", ["volumeName": "v"]), StorageScene.pod())
     #expect(
       scene.why(.pod, "p").hasSuffix(#"recreate the PVC with storageClassName: "manual"."#))
   }
 
-  @Test mutating func `a spread over a label that no node has`() {
+  @Test mutating func `why explains a topology spread over a label that no node has`() {
     let term: JSONValue = [
       "maxSkew": 1, "topologyKey": "rack", "whenUnsatisfiable": "DoNotSchedule",
     ]
@@ -298,7 +298,7 @@ import Testing
       scene.why(.pod, "p").contains("no label rack (required by a topology spread constraint)"))
   }
 
-  @Test mutating func `a probe that is not asked yet`() {
+  @Test mutating func `why explains a readiness probe that is still in its initial delay`() {
     let probe: JSONValue = ["tcpSocket": ["port": 80], "initialDelaySeconds": 180]
     scene.run(
       podObject("p", spec: ["containers": [["name": "c", "image": "i", "readinessProbe": probe]]]))
@@ -306,7 +306,7 @@ import Testing
     #expect(scene.why(.pod, "p").contains("readiness probe waits for initialDelaySeconds (180)"))
   }
 
-  @Test mutating func `a Service that selects nobody, or names no port`() {
+  @Test mutating func `why explains a Service that matches no pod or no port`() {
     func service(_ name: String, app: JSONValue, port: JSONValue) -> JSONValue {
       let spec: JSONValue = [
         "clusterIP": "None", "selector": ["app": app], "ports": [["port": 80, "targetPort": port]],
@@ -324,7 +324,7 @@ import Testing
     #expect(scene.why(.service, "named").contains("none of its pods has a port named http"))
   }
 
-  @Test mutating func `a gate, a device, and a scheduler that is not there`() {
+  @Test mutating func `why explains a scheduling gate, a resource claim and a missing scheduler`() {
     scene.run(
       podObject("gated", spec: ["schedulingGates": [["name": "a.io/wait"]]]),
       podObject("device", spec: ["resourceClaims": [["name": "gpu", "resourceClaimName": "gpu"]]]),

@@ -4,14 +4,14 @@ import JSON
 import Regex
 import Testing
 
-@Suite struct `A pattern` {
+@Suite struct `Regular expression patterns` {
   private func allMatches(_ pattern: String, in text: String, limit: Int = .max) throws -> [String]
   {
     let bytes = Bytes(text)
     return try Pattern(pattern).ranges(in: bytes, limit: limit).map { bytes[$0].text }
   }
 
-  @Test func `is refused, or first matches, as RE2 was recorded to`() throws {
+  @Test func `parse errors and first matches agree with recorded RE2 results`() throws {
     let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../..")
     let path =
       ProcessInfo.processInfo.environment["KEELSON_PATTERNS"]
@@ -41,7 +41,7 @@ import Testing
 
   /// The expected results come from the examples of Go's `regexp.FindAllString` and its rule for
   /// empty matches.
-  @Test func `finds all matches as Go does`() throws {
+  @Test func `a pattern finds all matches as Go does`() throws {
     #expect(try allMatches("a.", in: "paranormal") == ["ar", "an", "al"])
     #expect(try allMatches("a.", in: "paranormal", limit: 2) == ["ar", "an"])
     #expect(try allMatches("a*", in: "baaaé") == ["", "aaa", ""])
@@ -55,24 +55,26 @@ import Testing
     ("(a|c)+", "$1", "c"), ("((x)a)", "$2$1", "xxa"), ("(a)", "$1x|${1}x|$9|$01", "|ax||"),
     ("(a)", "$$1 $ ${1 ${} $", "$1 $ ${1 ${} $"), ("(z)", "$1", nil),
   ])
-  func `puts its groups into a template`(pattern: String, template: String, text: String?) throws {
+  func `capture groups are expanded in a template`(pattern: String, template: String, text: String?)
+    throws
+  {
     #expect(try CapturingPattern(pattern).expand(template, in: "xaac") == text)
   }
 
-  @Test func `knows Unicode's scripts`() throws {
+  @Test func `a pattern supports Unicode script classes`() throws {
     let text = Bytes("aβγ漢д")
     #expect(try Pattern(#"\p{Greek}+"#).ranges(in: text) == [1..<5])
     #expect(try Pattern(#"[\p{Han}\p{Latin}]"#).ranges(in: text) == [0..<1, 5..<8])
     #expect(try Pattern(#"\P{Cyrillic}+"#).ranges(in: text) == [0..<8])
   }
 
-  @Test func `takes a byte that is no UTF-8 for one character`() throws {
+  @Test func `an invalid UTF-8 byte matches as one character`() throws {
     #expect(try Pattern("^\\x{FFFD}..a$").matches(in: Bytes([0xFF, 0xE2, 0x82, 0x61])))
   }
 
   /// A backtracking search would take exponential time on these patterns.
   @Test(arguments: ["(a*)*b", "(a|a)+b", "(a|aa)+$b", "^(a?){100}a{100}b", "(.*){20}b"])
-  func `that is hostile ends on a long text`(pattern: String) throws {
+  func `a pathological pattern terminates on a long text`(pattern: String) throws {
     #expect(try !Pattern(pattern).matches(in: Bytes([UInt8](repeating: 0x61, count: 100_000))))
   }
 
@@ -82,12 +84,12 @@ import Testing
     ("(?=a)", "invalid or unsupported Perl syntax: `(?=`"),
     ("(a)\\1", "invalid escape sequence: `\\1`"), ("(a{50}){50}", "invalid repeat count: `{50}`"),
   ])
-  func `that is wrong is refused in Go's words`(pattern: String, message: String) {
+  func `an invalid pattern is rejected with Go's error message`(pattern: String, message: String) {
     let error = #expect(throws: PatternError.self) { try Pattern(pattern) }
     #expect(error?.description == "error parsing regexp: " + message)
   }
 
-  @Test func `beyond the limits is refused`() {
+  @Test func `a pattern that exceeds the limits is rejected`() {
     func kind(_ text: String) -> PatternError.Kind? {
       #expect(throws: PatternError.self) { try Pattern(text) }?.kind
     }

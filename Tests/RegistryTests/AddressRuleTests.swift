@@ -7,7 +7,7 @@ import Testing
 @testable import ReconcilerKit
 
 /// Expected behavior: Go's netutils.ParseIPSloppy and util/validation/ip.go of apimachinery 1.33.
-@Suite struct `Addresses` {
+@Suite struct `IP address validation` {
   private static let invalidIPMessage =
     "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)"
 
@@ -17,7 +17,7 @@ import Testing
     ("1:0:0:2:0:0:0:3", "1:0:0:2::3"), ("1:0:2:3:4:5:6:7", "1:0:2:3:4:5:6:7"), ("0::0", "::"),
     ("fe80::42:1dff:fe84:f9e2", "fe80::42:1dff:fe84:f9e2"), ("00001::", "1::"),
   ])
-  func `what old fields take has one canonical text`(text: String, canonical: String) {
+  func `an address in a legacy format has one canonical form`(text: String, canonical: String) {
     #expect(AddressLiteral(text)?.text == canonical)
   }
 
@@ -25,7 +25,7 @@ import Testing
     "fe80::1%eth0", "1.2.3.4%eth0", " 1.2.3.4", "1.2.3.4/8", "0x1.2.3.4", "1.2.3.-4", "[::1]",
     "::ffff:1.2.3", "1:2:3:4:5:6:7:1.2.3.4", "1.2.3.4::", ":::", "1::2:",
   ])
-  func `zones and other additions make no address`(text: String) {
+  func `an address with a zone or other extra text is invalid`(text: String) {
     #expect(AddressLiteral(text) == nil)
   }
 
@@ -43,7 +43,9 @@ import Testing
     ("2001:DB8::1", "must be in canonical form (\"2001:db8::1\")"),
     ("fe80::1%eth0", invalidIPMessage),
   ])
-  func `an AddressLiteral is named by the canonical text`(name: String, message: String?) throws {
+  func `the name of an IPAddress object must be in canonical form`(name: String, message: String?)
+    throws
+  {
     let kind = try #require(Kind.stored(plural: "ipaddresses"))
     let parent: JSONValue = ["resource": "services", "name": "s", "namespace": "default"]
     let errors = rejection(
@@ -59,14 +61,16 @@ import Testing
     ("2001:DB8::/64", "must be in canonical form (\"2001:db8::/64\")"),
     ("10.0.0.0", "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)"),
   ])
-  func `a ServiceCIDR has canonical networks`(network: String, message: String) throws {
+  func `the CIDRs of a ServiceCIDR must be in canonical form`(network: String, message: String)
+    throws
+  {
     let kind = try #require(Kind.stored(plural: "servicecidrs"))
     let errors = rejection(
       kind, ["metadata": ["name": "s"], "spec": ["cidrs": [.string(network)]]])
     #expect(errors.map(\.detail) == [message] && errors.first?.path == "spec.cidrs[0]")
   }
 
-  @Test func `a slice takes IPv4 within IPv6 for IPv4`() {
+  @Test func `an EndpointSlice treats an IPv4-mapped IPv6 address as IPv4`() {
     func slice(_ type: JSONValue, _ address: JSONValue) -> JSONValue {
       [
         "metadata": ["name": "s", "namespace": "default"], "addressType": type,
@@ -80,7 +84,7 @@ import Testing
         == ["must be an IPv6 address"])
   }
 
-  @Test func `an address is given to one Service, however it is written`() throws {
+  @Test func `an address is allocated to only one Service, in any notation`() throws {
     var cluster = ClusterHistory()
     func service(_ name: JSONValue, _ address: JSONValue) -> JSONValue {
       [
@@ -106,7 +110,8 @@ import Testing
         "status.loadBalancer.ingress[0].ip"
       ),
     ] as [(Kind, JSONValue, String)])
-  func `a status tells addresses`(kind: Kind, status: JSONValue, path: String) throws {
+  func `IP addresses in a status are validated`(kind: Kind, status: JSONValue, path: String) throws
+  {
     var cluster = ClusterHistory()
     let spec: JSONValue =
       switch kind {

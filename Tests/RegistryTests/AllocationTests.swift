@@ -6,7 +6,7 @@ import Registry
 import Testing
 
 /// Expected behaviour: kubernetes.io/docs/reference/networking/virtual-ips and KEP-3070.
-@Suite struct `Addresses and ports of services` {
+@Suite struct `Allocation of Service IPs and node ports` {
   private func service(
     _ name: String = "s", _ spec: [(String, JSONValue)] = []
   ) -> JSONValue {
@@ -22,7 +22,7 @@ import Testing
     cluster.view.objects(in: .allocations).map(\.key.bytes.text)
   }
 
-  @Test func `what a service holds has its keys, and they go with it`() throws {
+  @Test func `a Service's allocations have keys that are deleted with the Service`() throws {
     var cluster = ClusterHistory()
     let created = try cluster.create(.service, service("s", [("type", "NodePort")]))
     let address = try #require(created.at("spec.clusterIP")?.string)
@@ -38,7 +38,7 @@ import Testing
     #expect(removal.writes.count == 4 && allocations(cluster).isEmpty)
   }
 
-  @Test func `a service held by a finalizer holds its address until it goes`() throws {
+  @Test func `a Service with a finalizer keeps its address until it is deleted`() throws {
     var cluster = ClusterHistory()
     let created = try cluster.create(
       .service, service().with("metadata.finalizers", ["a.example/f"]))
@@ -67,7 +67,7 @@ import Testing
   }
 
   @Test(arguments: UInt64(1)...12)
-  func `no history leaves a key without its Service, or a Service without its keys`(
+  func `allocation keys match the Services after any sequence of operations`(
     seed: UInt64
   ) throws {
     var random = PRNG(seed: seed)
@@ -112,7 +112,7 @@ import Testing
     #expect(rejected < 100)
   }
 
-  @Test func `a change of type adds and releases`() throws {
+  @Test func `changing a Service's type allocates and releases addresses and ports`() throws {
     var cluster = ClusterHistory()
     var created = try cluster.create(.service, service())
     let address = try #require(created.at("spec.clusterIP"))
@@ -130,14 +130,14 @@ import Testing
     #expect(created.at("spec.clusterIP") == nil && allocations(cluster).isEmpty)
   }
 
-  @Test func `what an update leaves out is kept`() throws {
+  @Test func `an update that omits allocated values keeps them`() throws {
     var cluster = ClusterHistory()
     let created = try cluster.create(.service, service("s", [("type", "NodePort")]))
     let again = service("s", [("type", "NodePort")]).members
     #expect(try cluster.commit(.update(from: created, to: again)).writes.isEmpty)
   }
 
-  @Test func `two who take one address meet at its key`() throws {
+  @Test func `concurrent allocations of one address conflict on its key`() throws {
     var cluster = ClusterHistory()
     var stale = cluster
     let explicit = [("clusterIP", JSONValue.string("10.96.7.7"))]
@@ -147,7 +147,7 @@ import Testing
     #expect(throws: ClusterView.CompareFailure.self) { try cluster.view.apply(late, at: 100) }
   }
 
-  @Test func `a nearly full range is used to its end, then nothing is left`() throws {
+  @Test func `a range can be allocated completely, and then allocation fails`() throws {
     var cluster = ClusterHistory()
     cluster.registry.serviceRanges = ServiceRanges(
       network: "10.96.0.0/27", nodePorts: 30000...30003)
@@ -170,7 +170,7 @@ import Testing
       full?.message == "Internal error occurred: failed to allocate a nodePort: range is full")
   }
 
-  @Test func `a first address is drawn beyond those that people choose`() throws {
+  @Test func `dynamic allocation prefers addresses above the static band`() throws {
     for seed in 1...20 as ClosedRange<UInt64> {
       var cluster = ClusterHistory(seed: seed)
       let created = try cluster.create(.service, service())
@@ -181,7 +181,7 @@ import Testing
   }
 
   /// Helm charts write `clusterIP: ""`, and apply merges it with the allocated `clusterIPs`.
-  @Test func `an empty address leaves the one that the service has`() throws {
+  @Test func `an empty clusterIP in an update keeps the allocated address`() throws {
     var cluster = ClusterHistory()
     let created = try cluster.create(.service, service())
     #expect(
@@ -190,7 +190,7 @@ import Testing
   }
 
   /// registry/core/service patchAllocatedValues
-  @Test func `a port keeps its node port while its name stays`() throws {
+  @Test func `a port keeps its node port while its name is unchanged`() throws {
     var cluster = ClusterHistory()
     let created = try cluster.create(.service, service("s", [("type", "NodePort")]))
     let other = service("s", [("type", "NodePort"), ("ports", [["port": 81]])])
@@ -201,7 +201,7 @@ import Testing
   }
 
   /// registry/core/service dropTypeDependentFields
-  @Test func `a change of type drops what the new one has no use for`() throws {
+  @Test func `changing the type drops fields that the new type does not use`() throws {
     var cluster = ClusterHistory()
     let created = try cluster.create(.service, service("s", [("type", "NodePort")]))
     let ports = created.at("spec.ports")?.array ?? []
@@ -217,7 +217,7 @@ import Testing
     #expect(cluster.current(created)?.at("spec.ipFamilies") == nil)
   }
 
-  @Test func `a load balancer's addresses go with its type`() throws {
+  @Test func `load balancer addresses are removed when the type changes`() throws {
     var cluster = ClusterHistory()
     let created = try cluster.create(.service, service("s", [("type", "LoadBalancer")]))
     let served = created.with("status.loadBalancer.ingress", [["ip": "198.51.100.20"]])
@@ -229,14 +229,14 @@ import Testing
   }
 
   @Test(arguments: ["PreferSameNode", "PreferSameZone"] as [JSONValue])
-  func `every traffic distribution that the proxy knows is taken`(value: JSONValue) throws {
+  func `every trafficDistribution that the proxy supports is accepted`(value: JSONValue) throws {
     var cluster = ClusterHistory()
     let created = try cluster.create(.service, service("s", [("trafficDistribution", value)]))
     #expect(created.at("spec.trafficDistribution") == value)
   }
 
   /// registry/core/service initNodePorts
-  @Test func `a new service has one node port for each number`() throws {
+  @Test func `a new Service gets one node port for each port number`() throws {
     var cluster = ClusterHistory()
     let both: JSONValue = [
       ["name": "t", "port": 53, "protocol": "TCP"], ["name": "u", "port": 53, "protocol": "UDP"],
@@ -258,7 +258,7 @@ import Testing
         == true)
   }
 
-  @Test func `ports with one number share the node port that one of them asks for`() throws {
+  @Test func `ports with the same number share a requested node port`() throws {
     var cluster = ClusterHistory()
     let both: JSONValue = [
       ["name": "t", "port": 53, "protocol": "TCP", "nodePort": 30053],

@@ -6,7 +6,7 @@ import Testing
 
 /// Expected behavior: the status causes that kube-apiserver 1.33 returns for objects with one or
 /// more invalid fields.
-@Suite struct `Causes` {
+@Suite struct `Causes of validation errors` {
   private func causes(_ kind: Kind, _ json: JSONValue) -> [String] {
     let cluster = ClusterHistory()
     guard case .invalid(_, _, let errors)? = cluster.rejection(of: .create(kind, members(json)))
@@ -45,13 +45,13 @@ import Testing
         ]
       ),
     ] as [(String, [String])])
-  func `a cron job runs by a time zone that there is`(zone: String, messages: [String]) {
+  func `the time zone of a CronJob must exist`(zone: String, messages: [String]) {
     #expect(
       causes(.cronJob, Self.cronJob.with("spec.timeZone", .string(zone)))
         == messages.map { "spec.timeZone: Invalid value: \(GoText.quoted(zone)): \($0)" })
   }
 
-  @Test func `a zone that was stored may stay`() throws {
+  @Test func `an unknown time zone that is already stored remains valid`() throws {
     var cluster = ClusterHistory()
     let created = try cluster.create(.cronJob, Self.cronJob)
     let old = StoredObject(
@@ -63,7 +63,7 @@ import Testing
     #expect(cluster.rejection(of: .update(from: old, to: members(moved))) != nil)
   }
 
-  @Test func `jobs of a cron job select for themselves`() {
+  @Test func `the Job template of a CronJob must not have a manual selector`() {
     let manual = Self.cronJob.with("spec.jobTemplate.spec.manualSelector", true)
       .with("spec.jobTemplate.spec.selector", ["matchLabels": ["a": "b"]])
     #expect(
@@ -76,7 +76,7 @@ import Testing
   }
 
   // ValidateVolumeDevices, ValidateVolumeMounts.
-  @Test func `devices are claims, and nothing else besides`() {
+  @Test func `volumeDevices must refer to claims and must not overlap with mounts`() {
     let pod: JSONValue = [
       "metadata": ["name": "p", "namespace": "default"],
       "spec": [
@@ -118,7 +118,7 @@ import Testing
       ])
   }
 
-  @Test func `a selector of roles that cannot be read is told twice`() {
+  @Test func `an invalid ClusterRole selector is reported twice`() {
     let role: JSONValue = [
       "metadata": ["name": "r"],
       "aggregationRule": ["clusterRoleSelectors": [["matchLabels": ["a b": "c"]]]],
@@ -207,7 +207,7 @@ import Testing
     (#"{"type":"object","x-kubernetes-preserve-unknown-fields":true,"default":{"c":1}}"#, []),
     (#"{"type":"string","enum":["a"],"pattern":"^[a-z]([-a-z0-9]*[a-z0-9])?$","default":"a"}"#, []),
   ])
-  func `a default is a value that its schema takes`(property: String, messages: [String]) throws {
+  func `a default must be valid against its schema`(property: String, messages: [String]) throws {
     #expect(try defaults(JSONValue(property)) == messages)
   }
 }

@@ -4,7 +4,7 @@ import Objects
 import ReconcilerKit
 import Testing
 
-@Suite struct `A view of the cluster` {
+@Suite struct `ClusterView queries` {
   /// A simple reference implementation of the view's queries.
   private struct Model {
     var objects: [Bytes: StoredObject] = [:]
@@ -51,7 +51,7 @@ import Testing
   }
 
   @Test(arguments: 0..<6)
-  func `answers as a look at all objects would, seeded`(seed: UInt64) {
+  func `queries match a full scan after random changes`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var view = ClusterView()
     var model = Model()
@@ -107,7 +107,7 @@ import Testing
     }
   }
 
-  @Test func `a uid leads to its object until that has another or goes`() throws {
+  @Test func `a UID resolves to its object until the object is replaced or deleted`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(.pod, podManifest)
     #expect(cluster.view.object(uid: pod.meta.uid) === cluster.current(pod))

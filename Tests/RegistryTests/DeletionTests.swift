@@ -5,21 +5,21 @@ import ReconcilerKit
 import Registry
 import Testing
 
-@Suite struct `Ways out` {
+@Suite struct `Object deletion` {
   private func boundPod(in cluster: inout ClusterHistory) throws -> StoredObject {
     let pod = try cluster.create(.pod, podManifest)
     try cluster.commit(.bind(pod: pod, node: "n1"))
     return try #require(cluster.current(pod))
   }
 
-  @Test func `an unbound pod goes at once`() throws {
+  @Test func `an unscheduled pod is deleted immediately`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(.pod, podManifest)
     try cluster.commit(.delete(pod, DeleteOptions()))
     #expect(cluster.current(pod) == nil)
   }
 
-  @Test func `a bound pod is marked with its grace`() throws {
+  @Test func `deleting a scheduled pod sets its deletionTimestamp and grace period`() throws {
     var cluster = ClusterHistory()
     let pod = try boundPod(in: &cluster)
     try cluster.commit(.delete(pod, DeleteOptions()))
@@ -41,7 +41,7 @@ import Testing
     #expect(cluster.current(pod) == nil)
   }
 
-  @Test func `an ended pod goes at once`() throws {
+  @Test func `a finished pod is deleted immediately`() throws {
     var cluster = ClusterHistory()
     let pod = try boundPod(in: &cluster)
     try cluster.commit(.updateStatus(from: pod, to: pod.with("status.phase", "Succeeded")))
@@ -50,7 +50,7 @@ import Testing
     #expect(cluster.current(pod) == nil)
   }
 
-  @Test func `a finalizer keeps the object until it is taken away`() throws {
+  @Test func `a finalizer blocks deletion until it is removed`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(
       .pod, podManifest.with("metadata.finalizers", ["example.com/a", "example.com/b"]))
@@ -65,7 +65,7 @@ import Testing
     #expect(cluster.current(pod) == nil)
   }
 
-  @Test func `grace holds a pod whose finalizers are gone`() throws {
+  @Test func `a pod without finalizers remains during its grace period`() throws {
     var cluster = ClusterHistory()
     let pod = try boundPod(in: &cluster)
     try cluster.commit(.update(from: pod, to: pod.with("metadata.finalizers", ["example.com/a"])))
@@ -81,7 +81,7 @@ import Testing
   @Test(arguments: [
     (DeleteOptions.Propagation.foreground, ["foregroundDeletion"]), (.orphan, ["orphan"]),
   ])
-  func `propagation is kept as a finalizer`(
+  func `the propagation policy is stored as a finalizer`(
     propagation: DeleteOptions.Propagation, finalizers: [String]
   ) throws {
     var cluster = ClusterHistory()
@@ -114,7 +114,7 @@ import Testing
         == .forbidden(.namespace, name: "default", reason: "this namespace may not be deleted"))
   }
 
-  @Test func `a pod slips into no namespace on its way out`() throws {
+  @Test func `a stale view cannot create a pod in a terminating namespace`() throws {
     var cluster = ClusterHistory(namespaces: ["a"])
     let stale = cluster.view
     let namespace = try #require(cluster.view[ObjectKey(.namespace, name: "a")])
@@ -130,7 +130,7 @@ import Testing
         == .notFound(.namespace, name: "b"))
   }
 
-  @Test func `a name that is taken is refused early`() throws {
+  @Test func `a name that already exists is rejected before the transaction`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(
       .pod, podManifest.with("metadata.finalizers", ["example.com/a"]))
@@ -140,7 +140,7 @@ import Testing
     #expect(cluster.rejection(of: again) == .beingDeleted(.pod, name: "p"))
   }
 
-  @Test func `the longest grace makes no date that cannot be written`() throws {
+  @Test func `the maximum grace period still gives a valid deletionTimestamp`() throws {
     var cluster = ClusterHistory()
     let pod = try boundPod(in: &cluster)
     try cluster.commit(.delete(pod, DeleteOptions(gracePeriodSeconds: .max)))
@@ -150,8 +150,8 @@ import Testing
 }
 
 #if PLANTED_BUGS
-  @Suite struct `Planted in the registry` {
-    @Test func `a dropped finalizer lets a held object go`() throws {
+  @Suite struct `Planted bugs in the registry` {
+    @Test func `the droppedFinalizer bug deletes an object that has a finalizer`() throws {
       var cluster = ClusterHistory()
       cluster.registry.plantedBug = .droppedFinalizer
       let pod = try cluster.create(
@@ -160,7 +160,7 @@ import Testing
       #expect(cluster.current(pod) == nil)
     }
 
-    @Test func `two pods in one Txn are let through`() throws {
+    @Test func `the twoPodsInOneTxn bug allows two pods in one transaction`() throws {
       var cluster = ClusterHistory()
       cluster.registry.plantedBug = .twoPodsInOneTxn
       let other = podManifest.with("metadata.name", "q")

@@ -5,7 +5,7 @@ import ReconcilerKit
 import Testing
 
 /// Decoding an object into Go's types and writing it back must not count as a change.
-@Suite struct `Updates that say nothing` {
+@Suite struct `Updates with empty fields` {
   private static let deployment: JSONValue = [
     "metadata": ["name": "web", "namespace": "default"],
     "spec": [
@@ -24,7 +24,7 @@ import Testing
     ("metadata.labels", [:]),
   ]
 
-  @Test(arguments: emptyFields) func `an empty field is no change`(
+  @Test(arguments: emptyFields) func `adding an empty field is not a change`(
     path: String, value: JSONValue
   ) throws {
     var cluster = ClusterHistory()
@@ -39,7 +39,7 @@ import Testing
     #expect(after.json["spec"]?["template"] == created.json["spec"]?["template"])
   }
 
-  @Test func `an object that was stored with empty fields loses them without a change`() throws {
+  @Test func `dropping stored empty fields does not count as a change`() throws {
     var cluster = ClusterHistory()
     let created = try cluster.create(.deployment, Self.deployment)
     var old = JSONValue.object(created.json)
@@ -55,7 +55,7 @@ import Testing
     #expect(after.json["spec"] == created.json["spec"])
   }
 
-  @Test func `a new object is kept without them`() throws {
+  @Test func `a new object is stored without empty fields`() throws {
     var cluster = ClusterHistory()
     var full = Self.deployment
     for (path, value) in Self.emptyFields { full = full.with(path, value) }
@@ -65,7 +65,7 @@ import Testing
   }
 
   // KEP-4188 and the gate DefaultHostNetworkHostPortsInPodTemplates, off since 1.28.
-  @Test func `templates leave the ports of the host to their pods`() throws {
+  @Test func `hostPort is defaulted in pods but not in pod templates`() throws {
     var cluster = ClusterHistory()
     let template = "spec.template.spec"
     let onHost = Self.deployment.with("\(template).hostNetwork", true)

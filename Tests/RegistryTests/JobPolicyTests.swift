@@ -26,7 +26,7 @@ import Testing
     return errors.map { "\($0.path): \($0.message)" }
   }
 
-  @Test func `good ones are accepted`() {
+  @Test func `valid Job policies are accepted`() {
     #expect(
       errors([
         "completions": 5, "parallelism": 2, "completionMode": "Indexed", "backoffLimitPerIndex": 1,
@@ -87,7 +87,7 @@ import Testing
         ["spec.successPolicy: …: requires indexed completion mode"]
       ),
     ] as [(JSONValue, [String])])
-  func `numbers and names are bound`(spec: JSONValue, expected: [String]) {
+  func `numeric limits and names in a Job spec are validated`(spec: JSONValue, expected: [String]) {
     expect(errors(spec), expected)
   }
 
@@ -133,7 +133,9 @@ import Testing
         ]
       ),
     ] as [(JSONValue, [String])])
-  func `rules of failure say what and when`(rule: JSONValue, expected: [String]) {
+  func `a pod failure policy rule needs a valid action and condition`(
+    rule: JSONValue, expected: [String]
+  ) {
     expect(
       errors(["podFailurePolicy": ["rules": [rule]]]),
       expected.map { "spec.podFailurePolicy.rules[0].\($0)" })
@@ -165,7 +167,9 @@ import Testing
           + "most two parts separated by '-'"
       ),
     ] as [(JSONValue, String)])
-  func `rules of success fit the completions`(rule: JSONValue, expected: String) {
+  func `a success policy rule must be consistent with completions`(
+    rule: JSONValue, expected: String
+  ) {
     var expected = expected
     if let indexes = rule["succeededIndexes"]?.string, expected.hasPrefix("\(indexes): ") {
       expected =
@@ -178,7 +182,7 @@ import Testing
       ]), ["spec.successPolicy.rules[0]\(expected)"])
   }
 
-  @Test func `are for good`() throws {
+  @Test func `Job policies are immutable`() throws {
     var cluster = ClusterHistory()
     let stored = try cluster.create(
       .job,

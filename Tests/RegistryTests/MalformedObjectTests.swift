@@ -7,7 +7,7 @@ import Registry
 import Testing
 
 /// Objects come from users and from the store, and no content may crash the registry.
-@Suite struct `Nonsense` {
+@Suite struct `Malformed objects` {
   /// The values that a mutation may give to a field.
   private static let values: [JSONValue] = [
     nil, true, 0, -1, 1, 70_000, JSONValue.number(JSONNumber(Int64.max)),
@@ -76,7 +76,7 @@ import Testing
   }
 
   @Test(arguments: 0..<4)
-  func `in what is created is accepted or refused`(seed: UInt64) throws {
+  func `creating a mutated object is accepted or rejected without a crash`(seed: UInt64) throws {
     var random = PRNG(seed: seed)
     let objects = try Self.seedObjects()
     var accepted = 0
@@ -95,7 +95,9 @@ import Testing
   }
 
   @Test(arguments: 0..<4)
-  func `in the store is changed, bound and deleted`(seed: UInt64) throws {
+  func `a mutated stored object can be updated, bound and deleted without a crash`(seed: UInt64)
+    throws
+  {
     var random = PRNG(seed: seed)
     let objects = try Self.seedObjects()
     var rejections = 0
@@ -134,7 +136,7 @@ import Testing
     kind == .event ? nil : PlannedEvent(regarding: object, reason: "Tried", message: "it")
   }
 
-  @Test func `in deletion times is clamped`() throws {
+  @Test func `out-of-range deletion times are clamped`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(
       .pod, podManifest.with("spec.nodeName", "n1"))

@@ -40,7 +40,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 
 @Suite struct `Applying what people write` {
   /// kubectl omits these nulls too, as `kubectl apply -v=9` shows.
-  @Test func `nulls are as if nobody had written them, in maps too`() throws {
+  @Test func `null values are treated as omitted, also in maps`() throws {
     var cluster = AppliedCluster()
     let manifest = """
       apiVersion: v1
@@ -78,7 +78,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
   }
 
   /// kubectl also migrates the ownership first.
-  @Test func `what server-side apply finds of a client-side one goes with the manifest`() throws {
+  @Test func `server-side apply prunes fields that were set by client-side apply`() throws {
     var cluster = AppliedCluster()
     let manifest = """
       apiVersion: v1
@@ -98,7 +98,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     #expect(annotations?[lastApplied]?.string?.contains("old") == false)
   }
 
-  @Test func `a list of nothing holds nothing up`() throws {
+  @Test func `an empty List does not block the other manifests`() throws {
     var cluster = AppliedCluster()
     let manifest = """
       apiVersion: v1
@@ -113,7 +113,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     #expect(try cluster.apply(manifest) == [.created])
   }
 
-  @Test func `what others need goes first, and the rest keeps its order`() throws {
+  @Test func `dependencies are applied first, and other objects keep their order`() throws {
     let text = [
       ("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", "w"),
       ("apps/v1", "Deployment", "d"), ("v1", "Pod", "p"), ("v1", "Service", "s"),
@@ -131,7 +131,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
       ])
   }
 
-  @Test func `what was read of an older object is created anew`() throws {
+  @Test func `an exported manifest with a uid and resourceVersion creates a new object`() throws {
     var cluster = AppliedCluster()
     let manifest = """
       apiVersion: v1
@@ -151,7 +151,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     #expect(throws: ManifestFailure.self) { _ = try cluster.apply(manifest) }
   }
 
-  @Test func `every served version of a kind is taken, and merged in its own terms`() throws {
+  @Test func `every served version of a kind is accepted and merged in that version`() throws {
     var cluster = AppliedCluster()
     let scaler = """
       apiVersion: autoscaling/v1
@@ -186,7 +186,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
   }
 
   /// Recorded: kubectl 1.33 `create --save-config --dry-run=client`.
-  @Test func `the last applied manifest is kubectl's to the byte`() throws {
+  @Test func `the last-applied annotation is identical to kubectl's`() throws {
     var cluster = AppliedCluster()
     let manifest = """
       apiVersion: v1
@@ -207,7 +207,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
         + #""labels":{"a":"2","z":"1"},"name":"a","namespace":"default"}}"# + "\n")
   }
 
-  @Test func `server-side apply keeps account of owners, and refuses to take from them`() throws {
+  @Test func `server-side apply tracks owners and rejects conflicting changes`() throws {
     var cluster = AppliedCluster()
     let registry = ObjectRegistry(writer: "t")
     let manifest = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {a: b}}"
@@ -238,7 +238,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 }
 
 /// Each message must refer to text that the user can see in the file.
-@Suite struct `Causes of problems in manifests` {
+@Suite struct `Error messages for invalid manifests` {
   private func problem(_ text: String) throws -> String {
     var reader = ManifestReader()
     reader.read(Bytes(text), file: "f")
@@ -254,7 +254,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 
   private static let head = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n"
 
-  @Test func `a character that looks like another is named with its place`() throws {
+  @Test func `a look-alike character is reported with its position`() throws {
     let cases: [(text: String, expected: String)] = [
       ("apiVersion: v1\nkind: Pod\u{A0}\n", "f:2:10: unexpected character U+00A0 (no-break space)"),
       ("apiVersion: v1\nkind:\u{A0}Pod\n", "f:2:6: unexpected character U+00A0 (no-break space)"),
@@ -289,7 +289,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     }
   }
 
-  @Test func `a template that nobody has rendered is named`() throws {
+  @Test func `an unrendered template expression is reported`() throws {
     let cases: [(text: String, expected: String)] = [
       (
         "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: {{ .Values.a }}\n",
@@ -321,7 +321,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
   }
 
   /// Harmless text near the error must not be reported as its cause.
-  @Test func `a character or a template that is no cause is not named`() throws {
+  @Test func `a character or template that did not cause the error is not reported`() throws {
     let pod = "apiVersion: v1\nkind: Pod\nmetadata: {name: p}\nspec:\n  containers:\n"
     let cases: [(text: String, expected: String)] = [
       (
@@ -345,7 +345,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     }
   }
 
-  @Test func `words that need quotes, or none, are told so`() throws {
+  @Test func `the error suggests adding or removing quotes`() throws {
     let cases: [(text: String, expected: String)] = [
       (
         Self.head + "data:\n  debug: on\n",
@@ -369,7 +369,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     for (text, expected) in cases { #expect(try problem(text) == expected, "\(text)") }
   }
 
-  @Test func `kinds that are not kept are told once each, with what was meant`() {
+  @Test func `each unknown kind is reported once, with a suggestion`() {
     var reader = ManifestReader()
     let monitor =
       "apiVersion: monitoring.coreos.com/v1\nkind: ServiceMonitor\nmetadata: {name: a}\n"
@@ -382,7 +382,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     #expect(reader.manifests.count == 1 && reader.problems.isEmpty)
   }
 
-  @Test func `a key that comes twice is warned of`() {
+  @Test func `a duplicate key causes a warning`() {
     var reader = ManifestReader()
     reader.read(Bytes(Self.head + "data: {a: b}\ndata: {c: d}\n"), file: "f")
     #expect(reader.manifests.first?.json["data"] == ["c": "d"])

@@ -83,7 +83,7 @@ private func deployment(
 }
 
 @Suite struct `Manifests` {
-  @Test func `documents, lists and nothing at all`() {
+  @Test func `the reader handles documents, lists and empty documents`() {
     let reader = read(
       """
       # nothing
@@ -105,7 +105,7 @@ private func deployment(
       ])
   }
 
-  @Test func `what is wrong is told with file, line and what was expected, all at once`() {
+  @Test func `all problems are reported together, with file, line and the expected value`() {
     let reader = read(
       """
       - a
@@ -160,7 +160,7 @@ private func deployment(
       ])
   }
 
-  @Test func `unknown fields and wrong types are told of at their lines`() {
+  @Test func `unknown fields and wrong types are reported with their lines`() {
     let text = """
       apiVersion: apps/v1
       kind: Deployment
@@ -192,7 +192,7 @@ private func deployment(
       ])
   }
 
-  @Test func `a namespace given by the user must be the object's`() {
+  @Test func `a namespace given by the user must match the object's`() {
     let text = "apiVersion: v1\nkind: Pod\nmetadata:\n  name: a\n  namespace: b\n"
     #expect(read(text, namespace: "b", isGiven: true).problems == [])
     #expect(
@@ -202,7 +202,7 @@ private func deployment(
       ])
   }
 
-  @Test func `the registry's refusals stand at their lines`() throws {
+  @Test func `the registry's rejections are reported with their lines`() throws {
     let cluster = try Cluster()
     let reader = read(deployment(replicas: "  replicas: -1\n", labels: "{app: other}"))
     let problems = applying.problems(of: reader.manifests, in: cluster.view, context: context())
@@ -218,7 +218,7 @@ private func deployment(
 
 /// Client-side apply, as kubectl does it.
 @Suite struct `Applying manifests` {
-  @Test func `created, then unchanged, then configured`() throws {
+  @Test func `an applied object is created, then unchanged, then configured`() throws {
     var cluster = try Cluster()
     #expect(try cluster.apply(deployment()) == [.created])
     let created = try cluster.deployment()
@@ -240,7 +240,9 @@ private func deployment(
     #expect(changed["metadata"]?["uid"] == created["metadata"]?["uid"])
   }
 
-  @Test func `what others set stays, what the manifest no longer says goes`() throws {
+  @Test func `apply keeps fields set by others, and removes fields dropped from the manifest`()
+    throws
+  {
     var cluster = try Cluster()
     let second = "      - name: side\n        image: side:1\n"
     _ = try cluster.apply(deployment(extra: second))
@@ -268,7 +270,7 @@ private func deployment(
     #expect(try cluster.deployment()["spec"]?["replicas"] == 1)
   }
 
-  @Test func `one bad document of many, and the rest is known to be good`() throws {
+  @Test func `one invalid document does not cause problems for the other documents`() throws {
     let cluster = try Cluster()
     let reader = read(
       """
@@ -290,7 +292,7 @@ private func deployment(
     #expect(problems.map(\.description) == ["web.yaml:10:1: namespaces \"nowhere\" not found"])
   }
 
-  @Test func `what a manifest needs is read, system namespaces are made`() throws {
+  @Test func `a manifest's dependencies are read, and system namespaces are created`() throws {
     let reader = read(
       "apiVersion: v1\nkind: Pod\nmetadata: {name: a}\n---\n"
         + "apiVersion: v1\nkind: Pod\nmetadata: {name: b, namespace: x}\n")
@@ -306,7 +308,7 @@ private func deployment(
       ManifestApply.missingNamespaces(for: reader.manifests, in: try Cluster().view) == [])
   }
 
-  @Test func `a last applied manifest that is no JSON counts as none`() throws {
+  @Test func `a last-applied annotation that is not JSON is ignored`() throws {
     var cluster = try Cluster()
     _ = try cluster.apply(deployment())
     let key = ObjectKey(.deployment, namespace: "default", name: "web")
@@ -326,7 +328,7 @@ private func deployment(
   }
 }
 
-@Suite struct `Naming objects` {
+@Suite struct `Resource arguments` {
   private func parse(_ arguments: String) -> Result<ResourceArgument, ResourceArgument.Failure> {
     do throws(ResourceArgument.Failure) {
       return .success(try ResourceArgument(arguments.split(separator: " ").map(String.init)))
@@ -335,7 +337,7 @@ private func deployment(
     }
   }
 
-  @Test func `as kubectl takes them`() throws {
+  @Test func `resource names are parsed as in kubectl`() throws {
     for arguments in ["po", "pods", "pod", "Pod"] {
       #expect(try parse(arguments).get().kinds == [.pod])
     }

@@ -5,7 +5,7 @@ import Testing
 
 /// The validation that the API reference requires for PodSecurityContext, SecurityContext, PodOS
 /// and ContainerResizePolicy.
-@Suite struct `Pods and their host` {
+@Suite struct `Pod security validation` {
   private func errors(_ path: String, _ value: JSONValue) -> [String] {
     let pod = podManifest.with(path, value)
     let rejection = ClusterHistory().rejection(of: .create(.pod, pod.members))
@@ -14,7 +14,7 @@ import Testing
   }
 
   @Test(arguments: ["spec", "spec.containers.0"])
-  func `profiles say their type, and where they lie`(parentPath: String) {
+  func `a security profile needs a valid type and location`(parentPath: String) {
     func profileErrors(_ field: String, _ profile: JSONValue) -> [String] {
       errors(
         "\(parentPath).securityContext", .object(JSONObject([.init(name: field, value: profile)]))
@@ -55,7 +55,7 @@ import Testing
         == ["localhostProfile: Invalid value: \" a\": must not be padded with whitespace"])
   }
 
-  @Test func `a pod's own settings are checked`() {
+  @Test func `the pod-level security settings are validated`() {
     #expect(
       errors("spec.securityContext", ["fsGroupChangePolicy": "Never"]) == [
         "spec.securityContext.fsGroupChangePolicy: Unsupported value: \"Never\": "
@@ -92,7 +92,7 @@ import Testing
     #expect(errors("spec.os", ["name": "linux"]) == [])
   }
 
-  @Test func `resize policies name a resource and what it takes`() {
+  @Test func `a resize policy needs a valid resource and restart policy`() {
     let path = "spec.containers.0.resizePolicy"
     #expect(errors(path, [["resourceName": "cpu", "restartPolicy": "NotRequired"]]) == [])
     #expect(
@@ -132,19 +132,19 @@ import Testing
     ("hostUsers", "false", ""),
     ("os", #"{"name":"windows"}"#, ""),
   ])
-  func `what no pod may say is refused`(field: String, value: String, error: String) throws {
+  func `invalid pod fields are rejected`(field: String, value: String, error: String) throws {
     let expected = error.isEmpty ? [] : ["spec.\(error)"]
     #expect(errors("spec.\(field)", try JSONValue(value)) == expected)
   }
 
-  @Test func `a pod with its own users shares nothing else with its host`() {
+  @Test func `a pod with its own user namespace shares no other namespace with its host`() {
     let pod = podManifest.with("spec.hostUsers", false).with("spec.hostPID", true)
     #expect(
       ClusterHistory().rejection(of: .create(.pod, pod.members))?.message.hasSuffix(
         "spec.hostPID: Forbidden: when hostUsers is false") == true)
   }
 
-  @Test func `a pod for Windows has no settings of Linux`() {
+  @Test func `a Windows pod has no Linux settings`() {
     let pod = podManifest.with("spec.os", ["name": "windows"])
       .with("spec.securityContext", ["runAsUser": 1])
     #expect(
@@ -153,7 +153,7 @@ import Testing
   }
 
   /// KEP 3838: a queueing controller narrows a pod's placement before it removes the gate.
-  @Test func `a pod behind a gate may be bound to fewer nodes, never to others`() throws {
+  @Test func `a gated pod's node selection may be narrowed but not changed`() throws {
     var cluster = ClusterHistory()
     let gated = podManifest.with("spec.schedulingGates", [["name": "a.example/q"]])
     let pod = try cluster.create(.pod, gated.with("spec.nodeSelector", ["a": "1"]))
@@ -176,7 +176,7 @@ import Testing
     #expect(image?.message.contains("pod updates may not change fields other than") == true)
   }
 
-  @Test func `what a pod's end costs is a number`() throws {
+  @Test func `the pod deletion cost must be a 32-bit integer`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(.pod, podManifest)
     func annotated(_ cost: String) -> JSONObject {
@@ -195,7 +195,7 @@ import Testing
   }
 
   /// An older release stored base64 with its line breaks.
-  @Test func `an immutable Secret of an older release can be labelled and let go`() throws {
+  @Test func `an immutable Secret of an older release can be labelled and deleted`() throws {
     let key = ObjectKey(.secret, namespace: "default", name: "old")
     let json = try JSONValue(
       #"{"apiVersion":"v1","kind":"Secret","metadata":{"name":"old","namespace":"default"},"#
@@ -211,7 +211,7 @@ import Testing
   }
 
   /// A newer rule must not block changes to other fields.
-  @Test func `an old object that a new rule refuses can still be changed`() throws {
+  @Test func `an old object that a new rule rejects can still be changed`() throws {
     let key = ObjectKey(.replicaSet, namespace: "default", name: "old")
     let json = try JSONValue(
       #"{"apiVersion":"apps/v1","kind":"ReplicaSet","metadata":{"name":"old","namespace":"default"},"#

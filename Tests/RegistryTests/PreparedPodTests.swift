@@ -31,7 +31,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func `are stored as if each were created alone`(isControlled: Bool) throws {
+  func `replicas are stored as if each were created alone`(isControlled: Bool) throws {
     var (together, alone) = (try cluster(), try cluster())
     let pods = [
       ("web-bcdfg", "web:1"), ("web-24567", "web:1"), ("web-zzzzz", "web:1"),
@@ -47,7 +47,7 @@ import Testing
   }
 
   @Test(arguments: ["web-bcdf-", "web-BCDFG", "web-bc/fg", "web-bcdfg"])
-  func `are refused as if each were created alone`(name: String) throws {
+  func `replicas are rejected as if each were created alone`(name: String) throws {
     var cluster = try cluster()
     try cluster.commit(pod("web-bcdfg"))
     let rejection = try #require(cluster.rejection(of: pod(name)))
@@ -55,7 +55,7 @@ import Testing
     #expect(rejection == cluster.rejection(of: pod(name)))
   }
 
-  @Test func `are each charged to the quota`() throws {
+  @Test func `each replica is charged to the quota`() throws {
     var cluster = try cluster()
     let quota = try cluster.create(
       .resourceQuota,

@@ -46,14 +46,14 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
 
 /// The messages are those of kube-apiserver 1.33 (the quota section of the recordings).
 @Suite struct `Quotas in the registry` {
-  @Test func `a container must say what is limited`() throws {
+  @Test func `a container must specify the resources that a quota limits`() throws {
     let cluster = try limited(["requests.cpu": "1"])
     #expect(
       cluster.rejection(of: .create(.pod, pod("x").members))?.message
         == "pods \"x\" is forbidden: failed quota: q: must specify requests.cpu for: c")
   }
 
-  @Test func `too much is refused with what is asked, used and limited`() throws {
+  @Test func `an exceeded quota is rejected with the requested, used and limited amounts`() throws {
     let cluster = try limited(["requests.cpu": "1"])
     #expect(
       cluster.rejection(of: .create(.pod, pod("x", cpu: "2").members))?.message
@@ -67,7 +67,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
         + "used: configmaps=0, limited: configmaps=0")
   }
 
-  @Test func `what fits is charged in the Txn that makes it`() throws {
+  @Test func `an admitted object is charged in the transaction that creates it`() throws {
     var cluster = try limited(["pods": "1", "requests.cpu": "1"])
     let transaction = try cluster.commit(.create(.pod, pod("x", cpu: "1").members))
     #expect(transaction.writes.map(\.key.collection) == [.objects(.pod), .objects(.resourceQuota)])
@@ -79,7 +79,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
   }
 
   /// Two writers that read the same quota cannot both use its remainder.
-  @Test func `a charge compares the quota`() throws {
+  @Test func `a charge is conditional on the quota's revision`() throws {
     var cluster = try limited(["pods": "1"])
     var context = cluster.context
     let staleTransaction = try cluster.registry.transaction(
@@ -91,7 +91,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
     }
   }
 
-  @Test func `a ReplicaSet's pod is charged as a user's is`() throws {
+  @Test func `a ReplicaSet's pod is charged like a user's pod`() throws {
     var cluster = try limited(["pods": "1"])
     cluster.registry = ObjectRegistry(writer: "replicaset-controller")
     let owned = pod("web-1").with(
@@ -105,7 +105,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
         + "limited: pods=1")
   }
 
-  @Test func `what goes or ends is given back by the count`() throws {
+  @Test func `recounting releases the usage of deleted and terminated pods`() throws {
     var cluster = try limited(["pods": "2", "count/pods": "2"])
     let first = try cluster.create(.pod, pod("x"))
     let second = try cluster.create(.pod, pod("y"))
@@ -178,7 +178,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
     #expect((cluster.rejection(of: .create(.pod, manifest.members)) != nil) == counts)
   }
 
-  @Test func `several quotas: each limits, and each is charged in the Txn`() throws {
+  @Test func `each of several quotas is enforced and charged in the transaction`() throws {
     var cluster = try limited(["pods": "3"])
     try cluster.limit("r", ["pods": "2"])
     for name in ["x", "y"] {
@@ -196,7 +196,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
 
   /// One pod is limited by both quotas, and the other only by the second. They must still conflict
   /// before any recount.
-  @Test func `quotas that overlap in part are never exceeded`() throws {
+  @Test func `partly overlapping quotas are never exceeded`() throws {
     var cluster = ClusterHistory(namespaces: ["default", "v"])
     try cluster.limit("a", ["pods": "5"], scopes: ["Terminating"])
     try cluster.limit("b", ["pods": "1"])
@@ -233,7 +233,9 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
         + "used: resourcequotas=2, limited: resourcequotas=2")
   }
 
-  @Test func `a quota that is not counted yet is touched, so that no count misses a pod`() throws {
+  @Test func `a quota that is not counted yet is still written, so that no count misses a pod`()
+    throws
+  {
     var cluster = ClusterHistory(namespaces: ["default", "v"])
     let quota = try cluster.create(
       .resourceQuota,
@@ -263,7 +265,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
     pod("x").with("spec.containers.0.resources", resources).members
   }
 
-  @Test func `pods have what they do not say`() throws {
+  @Test func `a limit range sets the defaults that a pod omits`() throws {
     var cluster = try ranged([
       "type": "Container", "default": ["cpu": "2", "memory": "1Gi"],
       "defaultRequest": ["cpu": "1"],
@@ -278,7 +280,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
     #expect(note?.contains("cpu, memory limit for container c") == true)
   }
 
-  @Test func `bounds are told in Kubernetes' words`() throws {
+  @Test func `a violated limit is reported with Kubernetes' message`() throws {
     let bounded = try ranged(["type": "Container", "max": ["cpu": "2"]])
     #expect(
       bounded.rejection(of: .create(.pod, sized(["limits": ["cpu": "3"]])))?.message
@@ -293,7 +295,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
         + "provided ratio is 4.000000")
   }
 
-  @Test func `a pod's containers count together`() throws {
+  @Test func `a pod limit applies to the sum of its containers`() throws {
     let cluster = try ranged(["type": "Pod", "max": ["memory": "1Gi"]])
     var two = pod("x").with(
       "spec.containers",
@@ -306,7 +308,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
         == "pods \"x\" is forbidden: maximum memory usage per Pod is 1Gi, but limit is 1200Mi")
   }
 
-  @Test func `claims have bounds too`() throws {
+  @Test func `a limit range also applies to claims`() throws {
     let cluster = try ranged(["type": "PersistentVolumeClaim", "min": ["storage": "2Gi"]])
     let claim: JSONValue = [
       "metadata": ["name": "x", "namespace": "v"],
@@ -321,8 +323,8 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
   }
 }
 
-@Suite struct `Classes that pods name` {
-  @Test func `priority comes from the class, and the default one counts for all`() throws {
+@Suite struct `Priority and runtime classes` {
+  @Test func `a pod's priority comes from its class, or from the default class`() throws {
     var cluster = ClusterHistory(namespaces: ["default", "v"])
     _ = try cluster.create(
       .priorityClass,
@@ -345,7 +347,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
         + "pod spec; priority admission controller computed 3 from the given PriorityClass name")
   }
 
-  @Test func `a runtime class adds its overhead and its nodes`() throws {
+  @Test func `a runtime class adds its overhead and its node selector`() throws {
     var cluster = ClusterHistory(namespaces: ["default", "v"])
     _ = try cluster.create(
       .runtimeClass,
@@ -369,7 +371,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
     ("BestEffort", "pods", true), ("BestEffort", "cpu", false), ("NotTerminating", "cpu", true),
     ("NotTerminating", "count/pods", true), ("PriorityClass", "services", false),
   ])
-  func `a quota for some pods bounds what pods have`(
+  func `a scoped quota may limit only the resources that are valid for its scope`(
     scope: String, resource: String, isGood: Bool
   ) {
     let hard = JSONValue.object(JSONObject([.init(name: resource, value: "5")]))
@@ -384,7 +386,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
     }
   }
 
-  @Test func `the system's classes can be made`() throws {
+  @Test func `the system priority classes can be created`() throws {
     var cluster = ClusterHistory()
     for manifest in SystemClasses.manifests {
       let stored = try cluster.create(.priorityClass, .object(manifest.json))

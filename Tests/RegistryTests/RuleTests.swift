@@ -6,7 +6,7 @@ import Testing
 @testable import ObjectRules
 @testable import ReconcilerKit
 
-@Suite struct `Rules` {
+@Suite struct `Validation and defaulting rules` {
   // Go net.ParseIP and net.ParseCIDR; RFC 4291 section 2.2.
   @Test(arguments: [
     ("10.9.8.7", true), ("0.0.0.0", true), ("255.255.255.255", true), ("256.0.0.1", false),
@@ -16,7 +16,7 @@ import Testing
     ("1:", false), ("12345::", false), ("::ffff:10.0.0.1", true), ("10.0.0.1::", false),
     ("g::", false), ("+1::", false), ("1:2:3:4:5:6:7::", true), ("1:2:3:4:5:6:7:8::", false),
   ])
-  func `an address is one of IPv4 or IPv6`(text: String, isAddress: Bool) {
+  func `an address must be IPv4 or IPv6`(text: String, isAddress: Bool) {
     #expect(AddressSyntax.isAddress(text) == isAddress)
   }
 
@@ -25,7 +25,7 @@ import Testing
     ("2001:db8::/64", true), ("::/128", true), ("::/129", false), ("::/-1", false),
     ("10.0.0.0/8/9", false), ("/8", false), ("10.0.0.0/", false),
   ])
-  func `a network is an address and a length`(text: String, isNetwork: Bool) {
+  func `a CIDR is an address and a prefix length`(text: String, isNetwork: Bool) {
     #expect(AddressSyntax.isNetwork(text) == isNetwork)
   }
 
@@ -36,7 +36,9 @@ import Testing
     ("a@sha256:00", "IfNotPresent"), ("a:latest@sha256:00", "Always"),
     ("a:1@sha256:00", "IfNotPresent"), ("", "IfNotPresent"), ("/", "Always"), ("@", "IfNotPresent"),
   ])
-  func `an image is pulled always when its name may change`(image: String, policy: String) {
+  func `the default pull policy is Always for an image whose tag may change`(
+    image: String, policy: String
+  ) {
     #expect(PodDefaults.pullPolicy(of: image) == policy)
   }
 
@@ -75,7 +77,7 @@ import Testing
     #expect(PodDefaults.qosClass(of: members(["containers": .array(containers)])) == quality)
   }
 
-  @Test func `defaults are read from rows and set where they lack`() {
+  @Test func `defaults are parsed from rows and set for missing fields`() {
     let tree = DefaultsTree(
       """
       a.b = "x"
@@ -101,13 +103,13 @@ import Testing
     #expect(applied(["a": 5, "list": ["c": 1]]) == ["a": 5, "list": ["c": 1]])
   }
 
-  @Test func `a row that cannot be read is a programmer error`() async {
+  @Test func `a malformed defaults row traps`() async {
     await #expect(processExitsWith: .failure) { _ = DefaultsTree("a.b 3") }
     await #expect(processExitsWith: .failure) { _ = DefaultsTree("a = x") }
     await #expect(processExitsWith: .failure) { _ = DefaultsTree("a = 1\na = 2") }
   }
 
-  @Test func `several errors stand in brackets, each once`() {
+  @Test func `several errors are listed in brackets, without duplicates`() {
     let negative = FieldError(
       path: "spec.replicas", type: .invalid, value: "-1",
       detail: "must be greater than or equal to 0")

@@ -45,7 +45,7 @@ import Testing
     }
   }
 
-  @Test func `must be there`() throws {
+  @Test func `a pod's service account must exist`() throws {
     var spec = JSONObject()
     spec["serviceAccountName"] = "nope"
     let rejection = #expect(throws: Rejection.self) { try create(spec, account("default")) }
@@ -59,7 +59,7 @@ import Testing
     #expect(mirror["volumes"] == nil)
   }
 
-  @Test func `gives it a token`() throws {
+  @Test func `a pod gets a service account token`() throws {
     let spec = try create(JSONObject(), account("default"))
     #expect(spec["serviceAccountName"] == "default" && spec["serviceAccount"] == "default")
     let name = try #require(spec["volumes"]?[0]?["name"]?.string)
@@ -100,7 +100,7 @@ import Testing
       ])
   }
 
-  @Test func `gives no token to who wants none`() throws {
+  @Test func `no token is mounted if the pod or the account opts out`() throws {
     var spec = JSONObject()
     spec["automountServiceAccountToken"] = false
     #expect(try create(spec, account("default"))["volumes"] == nil)
@@ -111,7 +111,7 @@ import Testing
     #expect(try create(spec, account("default", optOut))["volumes"]?.array?.count == 1)
   }
 
-  @Test func `leaves a place that is taken`() throws {
+  @Test func `an existing mount at the token path is kept`() throws {
     var spec = JSONObject()
     let mount: JSONValue = [
       "name": "own", "mountPath": "/var/run/secrets/kubernetes.io/serviceaccount",
@@ -128,7 +128,7 @@ import Testing
     #expect(shared["containers"]?[1]?["volumeMounts"]?.array?.count == 1)
   }
 
-  @Test func `gives the secrets to pull images with`() throws {
+  @Test func `a pod gets the image pull secrets of its service account`() throws {
     var rest = JSONObject()
     rest["imagePullSecrets"] = [["name": "registry"]]
     let given = try create(JSONObject(), account("default", rest))

@@ -6,7 +6,7 @@ import Registry
 import Testing
 
 /// Expected behaviour: kube-apiserver's registry/core/service/storage, initIPFamilies.
-@Suite struct `The families of services` {
+@Suite struct `IP families of Services` {
   private func cluster(_ range: JSONValue? = "fd00:96::/112", seed: UInt64 = 1) throws
     -> ClusterHistory
   {
@@ -63,7 +63,7 @@ import Testing
   private let preferred: JSONValue = ["ipFamilyPolicy": "PreferDualStack"]
   private let single: JSONValue = ["ipFamilyPolicy": "SingleStack"]
 
-  @Test func `a new service gets the families that it asks for`() throws {
+  @Test func `a new Service gets the families that it requests`() throws {
     let rows: [(spec: JSONValue, families: [String])] = [
       ([:], ["IPv4"]), (["ipFamilies": ["IPv6"]], ["IPv6"]),
       (["clusterIP": "fd00:96::ffff"], ["IPv6"]),
@@ -81,7 +81,7 @@ import Testing
     }
   }
 
-  @Test func `what cannot be had is refused in Kubernetes' words`() throws {
+  @Test func `an unsatisfiable family request is rejected with Kubernetes' message`() throws {
     var dual = try cluster()
     let plain = try cluster(nil)
     _ = try dual.create(.service, service(["clusterIP": "fd00:96::7"], name: "first"))
@@ -127,7 +127,7 @@ import Testing
     expectConsistency(cluster)
   }
 
-  @Test func `a preference does not follow the cluster`() throws {
+  @Test func `PreferDualStack does not add a family that the cluster gains later`() throws {
     var cluster = try cluster(nil)
     var created = try cluster.create(.service, service(preferred))
     try publish("fd00:96::/64", in: &cluster)
@@ -140,7 +140,7 @@ import Testing
     expectConsistency(cluster)
   }
 
-  @Test func `a full IPv6 range costs no IPv4 address`() throws {
+  @Test func `an exhausted IPv6 range does not leak an IPv4 address`() throws {
     var cluster = try cluster("fd00:96::/124")
     // Of the 15 addresses, the first and the tenth are never allocated.
     for number in 0..<13 { _ = try cluster.create(.service, service(required, name: "s\(number)")) }
@@ -150,7 +150,9 @@ import Testing
   }
 
   @Test(arguments: UInt64(1)...4)
-  func `no history parts families, addresses and their keys`(seed: UInt64) throws {
+  func `families, addresses and their keys stay consistent under random changes`(seed: UInt64)
+    throws
+  {
     var random = PRNG(seed: seed)
     var cluster = try cluster(seed: seed)
     let changes: [JSONValue] = [

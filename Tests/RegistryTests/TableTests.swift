@@ -40,7 +40,7 @@ private func state(_ state: JSONValue, restarts: Int64 = 0, ready: Bool = false)
 
 /// The expected rows are those of kube-apiserver 1.33 for these statuses (meta/v1 Table).
 @Suite struct `Tables of objects` {
-  @Test func `columns are kube-apiserver's`() {
+  @Test func `the columns match those of kube-apiserver`() {
     func names(_ kind: Kind) -> [String] {
       ObjectTable(kind).columns.map { $0.isWide ? "(\($0.name))" : $0.name }
     }
@@ -72,7 +72,7 @@ private func state(_ state: JSONValue, restarts: Int64 = 0, ready: Bool = false)
     #expect(names(.lease) == ["Name", "Holder", "Age"])
   }
 
-  @Test func `a pod's status is what tells most of it`() throws {
+  @Test func `a pod's status column shows its most informative reason`() throws {
     let waits = { (reason: String) -> JSONValue in ["waiting": ["reason": .string(reason)]] }
     let rows: [(status: JSONValue, ready: String, reason: String, restarts: String)] = [
       (["phase": "Pending"], "0/1", "Pending", "0"),
@@ -124,7 +124,7 @@ private func state(_ state: JSONValue, restarts: Int64 = 0, ready: Bool = false)
     }
   }
 
-  @Test func `a running pod shows where it is and when it was restarted`() throws {
+  @Test func `a running pod shows its location and its last restart`() throws {
     var running = try #require(state(["running": [:]], restarts: 2, ready: true).object)
     running["lastState"] = ["terminated": ["finishedAt": ago(123 * 60)]]
     let json = pod(
@@ -147,7 +147,7 @@ private func state(_ state: JSONValue, restarts: Int64 = 0, ready: Bool = false)
     #expect(try cells(.pod, gated)[7...] == ["n9", "1/2"])
   }
 
-  @Test func `init containers and sidecars`() throws {
+  @Test func `a pod's status reflects its init containers and sidecars`() throws {
     let spec: JSONValue = [
       "initContainers": [["name": "i"], ["name": "j"]], "containers": [["name": "c"]],
     ]
@@ -185,7 +185,7 @@ private func state(_ state: JSONValue, restarts: Int64 = 0, ready: Bool = false)
     #expect(try cells(.pod, sidecar)[1...3] == ["2/2", "Running", "1"])
   }
 
-  @Test func `a pod on its way out`() throws {
+  @Test func `a pod that is being deleted shows as terminating`() throws {
     let leaving: JSONValue = [
       "metadata": ["deletionTimestamp": ago(1)],
       "spec": ["nodeName": "n1", "containers": [["name": "c"]]],
@@ -199,7 +199,7 @@ private func state(_ state: JSONValue, restarts: Int64 = 0, ready: Bool = false)
     #expect(try cells(.pod, .object(lost))[2] == "Unknown")
   }
 
-  @Test func `the other kinds`() throws {
+  @Test func `the other kinds show their expected cells`() throws {
     let template: JSONValue = [
       "spec": [
         "containers": [["name": "c1", "image": "img:1"], ["name": "c2", "image": "img:2"]]
@@ -258,7 +258,7 @@ private func state(_ state: JSONValue, restarts: Int64 = 0, ready: Bool = false)
     #expect(try cells(.node, [:], name: "n3")[1] == "Unknown")
   }
 
-  @Test func `an event, in its old form and its new one`() throws {
+  @Test func `an event is shown in both its old and its new format`() throws {
     let old: JSONValue = [
       "lastTimestamp": ago(62), "firstTimestamp": ago(600), "type": "Normal", "reason": "Pulled",
       "involvedObject": [
@@ -282,7 +282,7 @@ private func state(_ state: JSONValue, restarts: Int64 = 0, ready: Bool = false)
       ])
   }
 
-  @Test func `a scale shows what is wanted and what there is`() {
+  @Test func `a scale shows the desired and the current replicas`() {
     let key = ObjectKey(.deployment, namespace: "d", name: "web")
     let scale: JSONValue = [
       "metadata": ["name": "web", "creationTimestamp": ago(3)], "spec": ["replicas": 4],
@@ -295,7 +295,7 @@ private func state(_ state: JSONValue, restarts: Int64 = 0, ready: Bool = false)
   }
 
   /// apimachinery duration.HumanDuration.
-  @Test func `ages are said as kubectl says them`() throws {
+  @Test func `ages are formatted as in kubectl`() throws {
     let ages: [(seconds: Int64, text: String)] = [
       (-5, "<invalid>"), (0, "0s"), (119, "119s"), (120, "2m"), (125, "2m5s"), (599, "9m59s"),
       (600, "10m"), (179 * 60, "179m"), (3 * 3600, "3h"), (3 * 3600 + 60, "3h1m"),
@@ -309,7 +309,7 @@ private func state(_ state: JSONValue, restarts: Int64 = 0, ready: Bool = false)
     #expect(try cells(.lease, [:], created: .null)[2] == "<unknown>")
   }
 
-  @Test func `nonsense shows as nothing and never traps`() throws {
+  @Test func `malformed fields show as empty and never crash`() throws {
     let junk: [JSONValue] = [
       1, "x", [1, nil], nil, ["containers": 5, "conditions": ["x"]],
       [

@@ -5,7 +5,7 @@ import ReconcilerKit
 import Registry
 import Testing
 
-@Suite struct `What the registry writes` {
+@Suite struct `Registry transactions` {
   @Test func `a new object gets uid, time, generation and status`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(.pod, podManifest)
@@ -31,7 +31,7 @@ import Testing
       ])
   }
 
-  @Test func `a generated name has five characters more`() throws {
+  @Test func `a generated name has a five-character suffix`() throws {
     var cluster = ClusterHistory()
     let manifest = podManifest.with("metadata.name", nil).with("metadata.generateName", "web-")
     let pod = try cluster.create(.pod, manifest)
@@ -50,7 +50,7 @@ import Testing
     #expect(cluster.current(pod)?.at("spec.future") == ["a": [1, nil]])
   }
 
-  @Test func `an update keeps what only the system writes`() throws {
+  @Test func `an update keeps the fields that only the system writes`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(.pod, podManifest)
     let update = JSONValue.object(pod.json).with(
@@ -67,7 +67,7 @@ import Testing
     #expect(after.pod?.phase == .pending)
   }
 
-  @Test func `an update of a stale object is refused by the store`() throws {
+  @Test func `an update of a stale object is rejected by the store`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(.pod, podManifest)
     try cluster.commit(.update(from: pod, to: pod.with("metadata.labels", ["a": "b"])))
@@ -83,7 +83,7 @@ import Testing
     #expect(try cluster.commit(.updateStatus(from: pod, to: pod.json)).writes.isEmpty)
   }
 
-  @Test func `a status update takes only the status`() throws {
+  @Test func `a status update changes only the status`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(.pod, podManifest)
     let update = JSONValue.object(pod.json).with("status.phase", "Running").with("spec", [:])
@@ -93,7 +93,7 @@ import Testing
     #expect(after.json["spec"] == pod.json["spec"])
   }
 
-  @Test func `a bound pod names its node and says so`() throws {
+  @Test func `binding a pod sets its node and its scheduled condition`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(.pod, podManifest)
     try cluster.commit(.bind(pod: pod, node: "n1"))
@@ -116,7 +116,7 @@ import Testing
         + "pod q is being deleted, cannot be assigned to a host")
   }
 
-  @Test func `a gated pod is bound to no node`() throws {
+  @Test func `a gated pod cannot be bound`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(
       .pod, podManifest.with("spec.schedulingGates", [["name": "example.com/a"]]))
@@ -129,7 +129,7 @@ import Testing
     #expect(cluster.current(pod)?.pod?.node == "n1")
   }
 
-  @Test func `a default that came after the object is no change of it`() throws {
+  @Test func `a default that was added after the object was stored is not a change`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(.pod, podManifest)
     let early = StoredObject(
@@ -144,7 +144,8 @@ import Testing
     #expect(after.at("spec.enableServiceLinks") == true)
   }
 
-  @Test func `an event rides with the change that it tells of`() throws {
+  @Test func `an event is written in the same transaction as the change that it describes`() throws
+  {
     var cluster = ClusterHistory()
     let pod = try cluster.create(.pod, podManifest)
     let note = PlannedEvent(regarding: pod, reason: "Scheduled", message: "to n1")
@@ -174,7 +175,9 @@ import Testing
     #expect(try cluster.commit(alone).writes.count == 1)
   }
 
-  @Test func `keys of nodes are put, changed and removed as they were read`() throws {
+  @Test func `node keys are put, updated and removed only if unchanged since they were read`()
+    throws
+  {
     var cluster = ClusterHistory()
     let key = StoreKey.desiredPod(node: "n1", uid: "u")
     try cluster.commit(.put(key, members(["a": 1]), from: nil))
@@ -187,7 +190,7 @@ import Testing
     #expect(cluster.view[key] == nil)
   }
 
-  @Test func `guards are compared as well`() throws {
+  @Test func `a step's guards become comparisons`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(.pod, podManifest)
     let step = Step(
@@ -202,7 +205,7 @@ import Testing
       ])
   }
 
-  @Test func `two objects of one collection in a step are a programmer error`() async {
+  @Test func `two objects of one collection in a step trap`() async {
     await #expect(processExitsWith: .failure) {
       let registry = ObjectRegistry(writer: "t")
       var context = PlanContext(now: WallTime(milliseconds: 0), random: PRNG(seed: 1))

@@ -4,7 +4,7 @@ import Objects
 import ReconcilerKit
 import Testing
 
-@Suite struct `Deployments and what they leave` {
+@Suite struct `Workloads and namespaces in the registry` {
   private let deployment: JSONValue = [
     "metadata": ["name": "web", "namespace": "default"],
     "spec": [
@@ -16,7 +16,7 @@ import Testing
     ],
   ]
 
-  @Test func `generation counts changes of what is wanted`() throws {
+  @Test func `the generation counts changes of the spec`() throws {
     var cluster = ClusterHistory()
     let first = try cluster.create(.deployment, deployment)
     try cluster.commit(.update(from: first, to: first.with("metadata.labels", ["a": "b"])))
@@ -32,7 +32,7 @@ import Testing
     #expect(observed.at("status.replicas") == 3)
   }
 
-  @Test func `a selector that does not match is refused with its path`() throws {
+  @Test func `a selector that does not match is rejected with its path`() throws {
     let cluster = ClusterHistory()
     let wrong = deployment.with("spec.selector.matchLabels", ["app": "api"])
       .with("spec.replicas", -1)
@@ -43,7 +43,7 @@ import Testing
         + "map[string]string{\"app\":\"web\"}: `selector` does not match template `labels`]")
   }
 
-  @Test func `counters of a status stay within each other`() throws {
+  @Test func `the counters of a status must be consistent with each other`() throws {
     var cluster = ClusterHistory()
     let set = try cluster.create(.replicaSet, deployment)
     func paths(_ status: JSONValue) -> [String] {
@@ -71,7 +71,7 @@ import Testing
     #expect(second.at("spec.template") == first.at("spec.template"))
   }
 
-  @Test func `a namespace keeps its finalizer while it stays`() throws {
+  @Test func `a namespace keeps its finalizer until it is deleted`() throws {
     var cluster = ClusterHistory()
     let namespace = try cluster.create(.namespace, ["metadata": ["name": "a"]])
     #expect(namespace.meta.labels == ["kubernetes.io/metadata.name": "a"])
@@ -80,7 +80,7 @@ import Testing
       try cluster.commit(.update(from: namespace, to: namespace.with("spec", nil))).writes.isEmpty)
   }
 
-  @Test func `nothing is told of a namespace on its way out`() throws {
+  @Test func `no event is written in a terminating namespace`() throws {
     var cluster = ClusterHistory(namespaces: ["default", "a"])
     let pod = try cluster.create(
       .pod, podManifest.with("metadata.namespace", "a").with("spec.nodeName", "n1"))
@@ -93,7 +93,7 @@ import Testing
     #expect(try cluster.commit(step).writes == [.delete(key: pod.key)])
   }
 
-  @Test func `an event's name and message fit`() throws {
+  @Test func `an event's name and message are truncated to fit`() throws {
     var cluster = ClusterHistory()
     let name = String(repeating: "a", count: 235) + "." + String(repeating: "b", count: 17)
     let pod = try cluster.create(.pod, podManifest.with("metadata.name", .string(name)))
@@ -111,7 +111,7 @@ import Testing
     #expect(message == String(repeating: "é", count: 510) + "...")
   }
 
-  @Test func `an event of a node lies in the default namespace`() throws {
+  @Test func `a node's event is in the default namespace`() throws {
     var cluster = ClusterHistory()
     let node = try cluster.create(.node, ["metadata": ["name": "n1"]])
     let note = PlannedEvent(regarding: node, type: .warning, reason: "Gone", message: "it")
@@ -130,7 +130,7 @@ import Testing
     #expect(cluster.rejection(of: .create(.event, copy.members)) == nil)
   }
 
-  @Test func `a guard on existence holds through changes, not through a new birth`() throws {
+  @Test func `an existence guard holds across updates, but not across a re-creation`() throws {
     var cluster = ClusterHistory()
     let node = try cluster.create(.node, ["metadata": ["name": "n1"]])
     let guarded = Step(
@@ -144,7 +144,7 @@ import Testing
     #expect(throws: ClusterView.CompareFailure.self) { try cluster.commit(guarded) }
   }
 
-  @Test func `a negative grace is the shortest one`() throws {
+  @Test func `a negative grace period becomes one second`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(.pod, podManifest.with("spec.nodeName", "n1"))
     try cluster.commit(.delete(pod, DeleteOptions(gracePeriodSeconds: -1)))
@@ -162,7 +162,7 @@ import Testing
     #expect(names.count == 1)
   }
 
-  @Test func `an object that is wrong everywhere is refused in bounded words`() throws {
+  @Test func `an object with thousands of errors is rejected with a bounded message`() throws {
     let cluster = ClusterHistory()
     let tolerations = (0..<2000).map { number -> JSONValue in
       ["key": .string("k\(number)"), "operator": .string("Bad\(number)")]
@@ -206,7 +206,7 @@ import Testing
     object.json["metadata"]?["annotations"]?["deprecated.daemonset.template.generation"]
   }
 
-  @Test func `number their templates`() throws {
+  @Test func `a DaemonSet numbers its template generations`() throws {
     var cluster = ClusterHistory()
     let first = try cluster.create(
       .daemonSet,

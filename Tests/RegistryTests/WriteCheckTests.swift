@@ -19,11 +19,11 @@ import Testing
   }
 
   @Test(arguments: ["", "a/b", "a/\u{301}", "a/grants"])
-  func `refuses a raw key that does not parse back`(node: String) {
+  func `a raw key that does not parse back is rejected`(node: String) {
     #expect(throws: Rejection.self) { try put(.desiredPod(node: node, uid: "u"), nested(2)) }
   }
 
-  @Test func `refuses a status counter beyond 32 bits, but not a field of 64 bits`() throws {
+  @Test func `a status counter beyond 32 bits is rejected, but a 64-bit field is not`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(.pod, podManifest)
     let wide = JSONValue.number(Int64(1) << 31)
@@ -39,7 +39,7 @@ import Testing
     #expect(cluster.current(pod)?.at("status.observedGeneration") == wide)
   }
 
-  @Test func `refuses a raw value that does not parse back`() throws {
+  @Test func `a raw value that does not parse back is rejected`() throws {
     let key = StoreKey.desiredPod(node: "n", uid: "u")
     try put(key, nested(256))
     #expect(throws: Rejection.self) { try put(key, nested(257)) }

@@ -84,7 +84,7 @@ struct HistoryBuilder {
 }
 
 @Suite struct `The linearizability checker` {
-  @Test func `accepts writes, reads and swaps in order`() {
+  @Test func `the checker accepts sequential writes, reads and swaps`() {
     var builder = HistoryBuilder()
     builder.put("a", "1", 2, 0, 1)
     builder.read("a", ("1", 2, 2, 1), at: 2, 2, 3)
@@ -94,7 +94,7 @@ struct HistoryBuilder {
     #expect(builder.violations == [])
   }
 
-  @Test func `accepts calls that overlap in either order`() {
+  @Test func `the checker accepts overlapping calls in either order`() {
     var builder = HistoryBuilder()
     builder.put("a", "1", 3, 0, 10)
     builder.put("a", "2", 2, 0, 10)
@@ -102,7 +102,7 @@ struct HistoryBuilder {
     #expect(builder.violations == [])
   }
 
-  @Test func `accepts an unanswered write that took effect late, or never`() {
+  @Test func `the checker accepts a write without a response that applied late or never`() {
     var builder = HistoryBuilder()
     builder.lostPut("a", "lost", 0)
     builder.lostPut("a", "never", 0)
@@ -113,7 +113,7 @@ struct HistoryBuilder {
   }
 
   // Seed 5037: a put without a response detached the key from the lease that was revoked next.
-  @Test func `accepts a revocation that found its lease without keys`() {
+  @Test func `the checker accepts the revocation of a lease without keys`() {
     var builder = HistoryBuilder()
     builder.leasedPut("a", "1", lease: 4, 2, 0, 1)
     builder.lostPut("a", "2", 2)
@@ -122,14 +122,14 @@ struct HistoryBuilder {
     #expect(builder.violations == [])
   }
 
-  @Test func `refuses a revocation that left its lease's keys`() {
+  @Test func `the checker rejects a revocation that left its lease's keys`() {
     var builder = HistoryBuilder()
     builder.leasedPut("a", "1", lease: 4, 2, 0, 1)
     builder.revoke(4, 2, 3, 6)
     #expect(builder.violations.count == 1)
   }
 
-  @Test func `accepts a stale read only where it was asked for`() {
+  @Test func `the checker accepts a stale read only if it is serializable`() {
     var builder = HistoryBuilder()
     builder.put("a", "1", 2, 0, 1)
     builder.put("a", "2", 3, 2, 3)
@@ -139,14 +139,14 @@ struct HistoryBuilder {
     #expect(builder.violations.count == 1)
   }
 
-  @Test func `refuses a read of a value that was never written`() {
+  @Test func `the checker rejects a read of a value that was never written`() {
     var builder = HistoryBuilder()
     builder.put("a", "1", 2, 0, 1)
     builder.read("a", ("x", 2, 2, 1), at: 2, 2, 3)
     #expect(!builder.violations.isEmpty)
   }
 
-  @Test func `refuses a read that forgets an acknowledged write`() {
+  @Test func `the checker rejects a read that misses an acknowledged write`() {
     var builder = HistoryBuilder()
     builder.put("a", "1", 2, 0, 1)
     builder.put("a", "2", 3, 2, 3)
@@ -154,35 +154,35 @@ struct HistoryBuilder {
     #expect(!builder.violations.isEmpty)
   }
 
-  @Test func `refuses two writes of one revision`() {
+  @Test func `the checker rejects two writes with the same revision`() {
     var builder = HistoryBuilder()
     builder.put("a", "1", 2, 0, 1)
     builder.put("b", "2", 2, 0, 1)
     #expect(!builder.violations.isEmpty)
   }
 
-  @Test func `refuses a write that was applied twice`() {
+  @Test func `the checker rejects a write that was applied twice`() {
     var builder = HistoryBuilder()
     builder.put("a", "1", 2, 0, 1)
     builder.read("a", ("1", 3, 2, 2), at: 3, 2, 3)
     #expect(!builder.violations.isEmpty)
   }
 
-  @Test func `refuses a write that took effect before it was asked for`() {
+  @Test func `the checker rejects a write that took effect before it was sent`() {
     var builder = HistoryBuilder()
     builder.read("a", ("1", 2, 2, 1), at: 2, 0, 1)
     builder.lostPut("a", "1", 5)
     #expect(!builder.violations.isEmpty)
   }
 
-  @Test func `refuses revisions that run against time`() {
+  @Test func `the checker rejects revisions that contradict the real-time order`() {
     var builder = HistoryBuilder()
     builder.put("a", "1", 3, 0, 1)
     builder.put("b", "2", 2, 2, 3)
     #expect(!builder.violations.isEmpty)
   }
 
-  @Test func `refuses two swaps that both found the same revision`() {
+  @Test func `the checker rejects two successful swaps of the same revision`() {
     var builder = HistoryBuilder()
     builder.put("a", "1", 2, 0, 1)
     builder.swap("a", "2", ifAt: 2, succeeded: true, 3, 2, 9)
@@ -190,7 +190,7 @@ struct HistoryBuilder {
     #expect(!builder.violations.isEmpty)
   }
 
-  @Test func `refuses a swap that failed though it should not have`() {
+  @Test func `the checker rejects a swap that failed although its condition held`() {
     var builder = HistoryBuilder()
     builder.put("a", "1", 2, 0, 1)
     builder.swap("a", "2", ifAt: 2, succeeded: false, 2, 2, 3)
@@ -199,7 +199,7 @@ struct HistoryBuilder {
 
   /// No order of the twelve lost writes explains the read. The checker either tries every order or
   /// reaches its limit, and both are violations.
-  @Test func `refuses what it cannot decide`() {
+  @Test func `the checker rejects a history that it cannot decide`() {
     var builder = HistoryBuilder()
     for number in 0..<12 { builder.lostPut(Bytes("k\(number)"), Bytes("v\(number)"), 0) }
     builder.put("z", "1", 14, 1, 2)
@@ -236,7 +236,7 @@ struct HistoryBuilder {
     return WatchChecker.check([record], events: events, last: 5)
   }
 
-  @Test func `accepts every event of the range, once and in order`() {
+  @Test func `the checker accepts every event of the range, once and in order`() {
     #expect(
       Self.violations([
         (
@@ -250,7 +250,7 @@ struct HistoryBuilder {
       ]) == [])
   }
 
-  @Test func `refuses a lost event, in the middle and at the end`() {
+  @Test func `the checker rejects a lost event, in the middle or at the end`() {
     #expect(
       !Self.violations([(2, [[Self.event("a", 2)], [Self.event("b", 5)]])]).isEmpty)
     #expect(
@@ -259,7 +259,7 @@ struct HistoryBuilder {
       ]).isEmpty)
   }
 
-  @Test func `refuses an event that comes twice, or before an older one`() {
+  @Test func `the checker rejects a duplicate or out-of-order event`() {
     let third = [Self.event("a", 3), Self.event("b", 3)]
     #expect(
       !Self.violations([
@@ -271,7 +271,7 @@ struct HistoryBuilder {
       ]).isEmpty)
   }
 
-  @Test func `refuses a revision in two parts`() {
+  @Test func `the checker rejects a revision that is split over two deliveries`() {
     #expect(
       !Self.violations([
         (
@@ -284,7 +284,7 @@ struct HistoryBuilder {
       ]).isEmpty)
   }
 
-  @Test func `refuses an event of a key that was not asked for`() {
+  @Test func `the checker rejects an event outside the watched range`() {
     #expect(
       !Self.violations([
         (
@@ -298,10 +298,10 @@ struct HistoryBuilder {
   }
 }
 
-@Suite struct `The smaller checkers` {
+@Suite struct `The leader, state, retention and lease checkers` {
   static func at(_ seconds: Int64) -> Instant { Instant(nanoseconds: seconds * 1_000_000_000) }
 
-  @Test func `one leader a term, and no two`() {
+  @Test func `a term has at most one leader`() {
     var checker = LeaderChecker()
     checker.add(RoleChange(role: .leader, term: Term(1), leader: NodeID(1)), at: NodeID(1))
     checker.add(RoleChange(role: .leader, term: Term(2), leader: NodeID(2)), at: NodeID(2))
@@ -311,7 +311,7 @@ struct HistoryBuilder {
     #expect(checker.violations.count == 1)
   }
 
-  @Test func `equal places must have equal hashes`() {
+  @Test func `members at the same revisions must have equal hashes`() {
     var checker = StateChecker()
     func add(_ member: UInt64, _ revision: Int64, _ hash: UInt32) {
       checker.add(
@@ -326,7 +326,7 @@ struct HistoryBuilder {
     #expect(checker.violations.count == 1)
   }
 
-  @Test func `history is kept for a retention, unless a client compacts it`() {
+  @Test func `history is kept for the retention period, unless a client compacts it`() {
     // Revision n is written at second n.
     let appeared = (Int64(0)...20).map(Self.at)
     var checker = RetentionChecker(retention: .seconds(5))
@@ -346,7 +346,7 @@ struct HistoryBuilder {
     #expect(unlimited.violations.count == 1)
   }
 
-  @Test func `history goes some time behind its retention`() {
+  @Test func `history must be compacted soon after its retention period`() {
     let appeared = (Int64(0)...20).map(Self.at)
     // The limit is two retentions, a tenth of one, and two seconds. At second 18, revision 5 is 13
     // seconds old.
@@ -360,7 +360,7 @@ struct HistoryBuilder {
     #expect(unlimited.violations == [])
   }
 
-  @Test func `a lease lives as long as it was granted and renewed`() {
+  @Test func `a lease lasts as long as it was granted and renewed for`() {
     var checker = LeaseChecker()
     checker.granted(7, seconds: 5, startedAt: Self.at(0))
     checker.renewed(7, startedAt: Self.at(4))
@@ -370,7 +370,7 @@ struct HistoryBuilder {
     #expect(checker.violations.count == 1)
   }
 
-  @Test func `a lease that a client ended may go early, but not before it was asked`() {
+  @Test func `a revoked lease may end early, but not before the revocation was sent`() {
     var checker = LeaseChecker()
     checker.granted(7, seconds: 5, startedAt: Self.at(0))
     checker.revoked(7, startedAt: Self.at(2))
@@ -380,7 +380,7 @@ struct HistoryBuilder {
     #expect(checker.violations.count == 1)
   }
 
-  @Test func `what was acknowledged is there at the end`() {
+  @Test func `every acknowledged write is present at the end`() {
     var builder = HistoryBuilder()
     builder.put("a", "1", 2, 0, 1)
     builder.put("a", "2", 3, 2, 3)

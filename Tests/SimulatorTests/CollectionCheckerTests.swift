@@ -6,7 +6,7 @@ import Testing
 
 @testable import Simulator
 
-@Suite struct `One object of a collection in a revision` {
+@Suite struct `The rule of one object per collection in a revision` {
   private func object(
     _ kind: Kind, _ name: String, in namespace: String = "v", created: Int64 = 3,
     _ members: JSONObject.Member...
@@ -50,25 +50,25 @@ import Testing
         authors: []))
   }
 
-  @Test func `may be of each collection`() {
+  @Test func `a revision may change one object of each collection`() {
     #expect(violation(step(nil, object(.pod, "x")), step(nil, object(.configMap, "x"))) == nil)
     let two = violation(step(nil, object(.pod, "x")), step(object(.pod, "y"), nil))
     #expect(two == "two objects of pods change at once")
   }
 
-  @Test func `is no rule for events that end with their lease`() {
+  @Test func `events that expire with their lease are exempt`() {
     let (one, other) = (object(.event, "x"), object(.event, "y"))
     #expect(violation(step(one, nil), step(other, nil)) == nil)
     #expect(violation(step(nil, one), step(nil, other)) == "two objects of events change at once")
   }
 
-  @Test func `is no rule for quotas that are charged for one object`() {
+  @Test func `quotas that are charged for one object are exempt`() {
     #expect(violation(step(nil, object(.pod, "x")), charge("a"), charge("b")) == nil)
     let changed = step(object(.pod, "x"), object(.pod, "x"))
     #expect(violation(charge("a"), changed, charge("b"), charge("c")) == nil)
   }
 
-  @Test func `is the rule for quotas that change otherwise`() {
+  @Test func `quotas that change for any other reason are not exempt`() {
     let created = step(nil, object(.pod, "x"))
     let wrong = "two quotas change at once, and /registry/resourcequotas/v/b is not just charged"
     // No object that the quotas count was written.

@@ -14,14 +14,14 @@ import Testing
   }()
 
   @Test(arguments: seeds)
-  func `keeps every promise and ends as its user wants`(seed: UInt64) {
+  func `the control plane keeps every invariant and reaches the desired state`(seed: UInt64) {
     #expect(ControlSimulation.run(seed: seed).violations == [])
   }
 
   /// The expected final state is derived from the user's script, so runs with and without faults
   /// must both reach it. Seeds 3, 12, 14 and 36 once delayed watch streams even without faults.
   @Test(arguments: [UInt64(2), 3, 5, 9, 12, 14, 36])
-  func `ends as it does when nothing befalls it`(seed: UInt64) {
+  func `the control plane reaches the same state without faults`(seed: UInt64) {
     var options = ControlSimulation.Options()
     options.isFaultFree = true
     let undisturbed = ControlSimulation.run(seed: seed, options: options)
@@ -29,12 +29,12 @@ import Testing
     #expect(undisturbed.counters.faults == 0)
   }
 
-  @Test func `replays exactly`() {
+  @Test func `a seed replays exactly`() {
     #expect(ControlSimulation.run(seed: 7) == ControlSimulation.run(seed: 7))
   }
 
   /// A simulation without faults would find no bugs.
-  @Test func `meets what it is to stand`() {
+  @Test func `the simulation injects every kind of fault`() {
     var sum = ControlSimulation.Counters()
     // Seeds 107, 115 and 123 have quotas, and in seed 5 the user compacts.
     for seed in Array(UInt64(101)...107) + [115, 123, 5] {
@@ -55,7 +55,7 @@ import Testing
   }
 }
 
-@Suite struct `Histories that went wrong once` {
+@Suite struct `Regression seeds` {
   @Test func `a Recreate Deployment settles after it adopts a set of another size`() {
     #expect(ControlSimulation.run(seed: 973).violations == [])
   }
@@ -66,7 +66,7 @@ import Testing
   /// while a supervisor's kill was using the generator. In seed 339, a charge reached the quota
   /// reconciler after a later deletion, and was never released.
   @Test(arguments: [27, 54, 83, 96, 339, 502] as [UInt64])
-  func `go right`(seed: UInt64) {
+  func `seeds that once failed have no violations`(seed: UInt64) {
     #expect(ControlSimulation.run(seed: seed).violations == [])
   }
 }
@@ -75,7 +75,7 @@ import Testing
 #if PLANTED_BUGS && !DEBUG
   @Suite struct `A planted bug` {
     @Test(arguments: ControlSimulation.plantedBugs)
-    func `is found by the general scenarios`(name: String) {
+    func `the general scenarios detect each planted bug`(name: String) {
       var options = ControlSimulation.Options()
       options.plantBug(name)
       let found = (UInt64(1)...600).contains { seed in

@@ -1,11 +1,11 @@
 import Simulator
 import Testing
 
-@Suite struct `A pod's life under blows` {
+@Suite struct `The pod lifecycle under faults` {
   /// In seed 13 an init container fails when it runs again after a reboot, which once left the pod
   /// Pending.
   @Test(arguments: [1, 13])
-  func `every promise holds, whichever effect a kill follows`(seed: UInt64) {
+  func `every invariant holds, whichever effect a kill follows`(seed: UInt64) {
     let report = PodLifecycleSimulation.run(seed: seed)
     #expect(report.violations == [])
     #expect(report.crashes > 10)

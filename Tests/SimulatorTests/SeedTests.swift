@@ -14,24 +14,24 @@ import Testing
   }()
 
   @Test(arguments: seeds)
-  func `keep every promise`(seed: UInt64) {
+  func `the members keep every invariant`(seed: UInt64) {
     let report = Simulation.run(seed: seed)
     #expect(report.violations == [])
   }
 
   /// In this seed, a peer responds to a new member's bootstrap check after that member has
   /// published its attributes.
-  @Test func `do not take a late answer for the sign of a lost disk`() {
+  @Test func `a late bootstrap check response is not mistaken for a lost disk`() {
     #expect(Simulation.run(seed: 4125).violations == [])
   }
 
   /// A read once missed damage in a file that was mapped while its snapshot was received.
   @Test(arguments: [UInt64(1549), 2080, 2116])
-  func `detect damage to the files of a snapshot`(seed: UInt64) {
+  func `members detect damage to the files of a snapshot`(seed: UInt64) {
     #expect(Simulation.run(seed: seed).violations == [])
   }
 
-  @Test func `keep every promise while they are replaced`() {
+  @Test func `members keep every invariant while they are replaced`() {
     let rolledBack = (UInt64(1)...30).first { seed in
       let report = Simulation.runReplacingMembers(seed: seed)
       #expect(report.violations == [])
@@ -40,7 +40,7 @@ import Testing
     #expect(rolledBack != nil)
   }
 
-  @Test func `detect and repair damage to the files of a running member`() {
+  @Test func `a running member detects and repairs damage to its files`() {
     let seed = stride(from: UInt64(1), to: 200, by: 3).first { seed in
       let report = Simulation.run(seed: seed)
       #expect(report.violations == [])
@@ -49,29 +49,29 @@ import Testing
     #expect(seed != nil)
   }
 
-  @Test func `grant a lock to one client at a time and keep permissions revoked`() {
+  @Test func `a lock has one holder at a time, and revoked permissions stay revoked`() {
     let reports = (UInt64(1)...5).map { Simulation.runAccess(seed: $0) }
     #expect(reports.flatMap(\.violations) == [])
     #expect(reports.allSatisfy { $0.counters.lockGrants > 5 && $0.counters.denials > 20 })
     #expect(reports.contains { $0.terms > 1 })
   }
 
-  @Test func `retry a write at a member that has not seen authentication enabled`() {
+  @Test func `a write is retried at a member that has not seen authentication enabled`() {
     #expect(Simulation.runAccess(seed: 788).violations == [])
   }
 
   @Test(arguments: [UInt64(3), 7, 30])
-  func `replay exactly`(seed: UInt64) {
+  func `a seed replays exactly`(seed: UInt64) {
     #expect(Simulation.run(seed: seed) == Simulation.run(seed: seed))
   }
 
-  @Test func `differ from seed to seed`() {
+  @Test func `different seeds produce different traces`() {
     let traces = (UInt64(1)...4).map { Simulation.run(seed: $0).trace }
     #expect(Set(traces).count == 4)
   }
 
   /// A simulation without faults would find no bugs.
-  @Test func `meet what they are to stand`() {
+  @Test func `the simulation injects every kind of fault`() {
     var sum = Simulation.Counters()
     var terms = 0
     for seed in UInt64(101)...115 {

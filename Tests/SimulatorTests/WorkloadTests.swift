@@ -4,7 +4,7 @@ import Testing
 @testable import Simulator
 
 /// `.ci/whole` runs many more seeds, and searches for the planted bugs.
-@Suite struct `A controller's story` {
+@Suite struct `Controller scenarios` {
   private struct IdleScenario: ClusterScenario {
     let reconcilers: [any Reconciler] = []
     let actions = [UserAction.wait(until: "it rains") { _ in false }]
@@ -17,14 +17,14 @@ import Testing
   }
 
   @Test(arguments: WorkloadSimulation.scenarioNames)
-  func `keeps every promise, and replays exactly`(scenario: String) {
+  func `each scenario keeps every invariant and replays exactly`(scenario: String) {
     let report = WorkloadSimulation.run(scenario: scenario, seed: 1)
     #expect(report.violations == [])
     #expect(report.counters.faults > 0)
     #expect(WorkloadSimulation.run(scenario: scenario, seed: 1) == report)
   }
 
-  @Test func `a waiting pod's last reason is no unrest`() {
+  @Test func `a pending pod's last reason does not count as a failure to settle`() {
     #expect(WorkloadSimulation.run(scenario: PreemptionScenario.name, seed: 10691).violations == [])
   }
 
@@ -32,7 +32,7 @@ import Testing
     #expect(WorkloadSimulation.run(scenario: CanaryScenario.name, seed: 3379).violations == [])
   }
 
-  @Test func `fails for all that did not happen`() {
+  @Test func `a scenario reports every expectation that was not met`() {
     let report = ControlSimulation.run(seed: 1, options: .init()) { _, plan in
       (plan.faultTime, plan.convergenceTimeout) = (.seconds(1), .seconds(10))
       return IdleScenario()

@@ -11,13 +11,13 @@ private let id = StoreCallID(1)
 
 /// The rule of etcd's clientv3: reads are retried on Unavailable, and writes only if they were not
 /// sent.
-@Suite struct `Repeating calls` {
-  @Test func `what no member has seen is always sent again`() {
+@Suite struct `Retry rules` {
+  @Test func `a request that was not sent is always retried`() {
     #expect(RetryRule.repeatable.decision(on: refused) == .retry)
     #expect(RetryRule.onlyIfNotSent.decision(on: refused) == .retry)
   }
 
-  @Test func `a write that a member may have seen is never sent again`() {
+  @Test func `a write that a member may have received is never retried`() {
     let failure = ConnectionFailure(endpoint: "a:1", reason: "reset")
     #expect(RetryRule.onlyIfNotSent.decision(on: reset) == .fail(.outcomeUnknown(failure)))
     #expect(RetryRule.onlyIfNotSent.decision(on: .deadline) == .fail(.timedOut(cause: nil)))
@@ -26,7 +26,7 @@ private let id = StoreCallID(1)
     }
   }
 
-  @Test func `a read goes to another member when one is unavailable, and no further otherwise`() {
+  @Test func `a read is retried only if the member is unavailable`() {
     #expect(RetryRule.repeatable.decision(on: reset) == .retry)
     #expect(RetryRule.repeatable.decision(on: .status(.noLeader)) == .retry)
     for status in [EtcdStatus.permissionDenied, .compacted, .tooManyRequests, .corrupt] {
@@ -34,7 +34,7 @@ private let id = StoreCallID(1)
     }
   }
 
-  @Test func `streams are opened anew after what stands for a broken connection`() {
+  @Test func `a stream is reopened after errors that indicate a broken connection`() {
     #expect(RetryRule.stream.decision(on: reset) == .retry)
     #expect(RetryRule.stream.decision(on: .deadline) == .retry)
     #expect(RetryRule.stream.decision(on: .status(.noLeader)) == .retry)
@@ -45,7 +45,7 @@ private let id = StoreCallID(1)
     )
   }
 
-  @Test func `every endpoint is tried before the first wait, and waits stay bounded`() {
+  @Test func `every endpoint is tried before the first backoff, and the backoff is bounded`() {
     var delay = RetryDelay(endpoints: 3)
     let waits = (0..<10).map { _ in delay.next() }
     #expect(waits[0...1].allSatisfy { $0 == .zero })
@@ -63,9 +63,9 @@ private let id = StoreCallID(1)
   }
 }
 
-@Suite struct `A client's calls` {
+@Suite struct `Client calls` {
   @Test(arguments: [1, 2])
-  func `a write that a learner refuses goes to another endpoint, if there is one`(
+  func `a write that a learner rejects goes to another endpoint, if there is one`(
     endpoints: Int
   ) throws {
     var harness = ClientCoreHarness(endpoints: endpoints)
@@ -78,7 +78,7 @@ private let id = StoreCallID(1)
     #expect(harness.reports == (endpoints == 1 ? [rejection] : []))
   }
 
-  @Test func `a read that is lost is asked of the next member, with half of the time`() throws {
+  @Test func `a lost read is retried on the next member, with half of the timeout`() throws {
     var harness = ClientCoreHarness()
     harness.step(.call(id, read))
     guard case .call(let first, endpoint: 0, .range, _, timeout: .seconds(2)) = harness.effects[0]
@@ -94,7 +94,8 @@ private let id = StoreCallID(1)
     #expect(harness.core.isIdle)
   }
 
-  @Test func `a write is sent once to a member that breaks off, then the next one is used`() throws
+  @Test func `a write is not retried after its connection breaks, and the client fails over`()
+    throws
   {
     var harness = ClientCoreHarness()
     harness.step(.call(id, write))
@@ -106,7 +107,7 @@ private let id = StoreCallID(1)
     #expect(harness.endpoints == [1])
   }
 
-  @Test func `a write finds a member that can be reached`() throws {
+  @Test func `a write is retried until it reaches a member`() throws {
     var harness = ClientCoreHarness()
     harness.step(.call(id, write))
     for endpoint in [1, 2, 0, 1] {
@@ -117,7 +118,7 @@ private let id = StoreCallID(1)
     }
   }
 
-  @Test func `calls that fail together turn to the next member once`() throws {
+  @Test func `calls that fail together cause only one failover`() throws {
     var harness = ClientCoreHarness()
     harness.step(.call(id, read), .call(StoreCallID(2), read))
     let streams = harness.opened.map(\.stream)
@@ -125,7 +126,7 @@ private let id = StoreCallID(1)
     #expect(harness.endpoints == [1, 1])
   }
 
-  @Test func `without any member a call ends in its time and tells what stood in the way`() throws {
+  @Test func `a call times out with the connection error if no member is reachable`() throws {
     var harness = ClientCoreHarness(endpoints: 1, requestTimeout: .milliseconds(100))
     harness.step(.call(id, write))
     var attempts = 0
@@ -155,7 +156,7 @@ private let id = StoreCallID(1)
     #expect(harness.reports == [.responded(id, .put, .failure(.timedOut(cause: cause)))])
   }
 
-  @Test func `a cancelled call ends its stream and is not heard of again`() throws {
+  @Test func `a cancelled call ends its stream and reports nothing`() throws {
     var harness = ClientCoreHarness()
     harness.step(.call(id, read))
     let stream = try #require(harness.opened.first).stream
@@ -165,7 +166,7 @@ private let id = StoreCallID(1)
     #expect(harness.effects.isEmpty)
   }
 
-  @Test func `a closed client ends what is under way and refuses the rest`() {
+  @Test func `closing the client cancels running calls and rejects new ones`() {
     var harness = ClientCoreHarness()
     let watch = StoreWatchID(7)
     harness.step(.call(id, read), .watch(watch, WatchCreateRequest(key: "k")))
@@ -180,12 +181,12 @@ private let id = StoreCallID(1)
   }
 }
 
-@Suite struct `Keeping a lease alive` {
+@Suite struct `Lease keep-alive` {
   private func response(_ ttl: Int64) -> Result<Bytes, CallFailure> {
     .success(LeaseKeepAliveResponse(id: 7, ttl: ttl).encoded)
   }
 
-  @Test func `it is renewed each third of its time, at whichever member answers`() throws {
+  @Test func `a lease is renewed every third of its TTL, on any member that responds`() throws {
     var harness = ClientCoreHarness()
     harness.step(.keepAlive(id, lease: 7))
     #expect(harness.sent == [LeaseKeepAliveRequest(id: 7).encoded])
@@ -201,7 +202,7 @@ private let id = StoreCallID(1)
     #expect(harness.endpoints == [1])
   }
 
-  @Test func `without an answer it ends with the lease, or in a call's time before the first`()
+  @Test func `an unanswered keep-alive fails at lease expiry, or at the timeout if never renewed`()
     throws
   {
     for hasRenewed in [true, false] {
@@ -224,7 +225,9 @@ private let id = StoreCallID(1)
   }
 
   @Test(arguments: [100, 1900, 2500, 3500])
-  func `it survives when every write takes this many milliseconds`(milliseconds: Int) throws {
+  func `a keep-alive survives when every write takes this many milliseconds`(milliseconds: Int)
+    throws
+  {
     let latency = Duration.milliseconds(milliseconds)
     var harness = ClientCoreHarness()
     harness.step(.keepAlive(id, lease: 7))
@@ -246,7 +249,7 @@ private let id = StoreCallID(1)
     #expect(harness.timeout == .seconds(2))
   }
 
-  @Test func `a lease that is gone ends the renewals`() throws {
+  @Test func `a keep-alive ends when its lease no longer exists`() throws {
     var harness = ClientCoreHarness()
     harness.step(.keepAlive(id, lease: 7))
     let stream = try #require(harness.opened.first).stream

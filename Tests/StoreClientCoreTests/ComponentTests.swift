@@ -10,7 +10,7 @@ private let write = TxnRequest(success: [
 ])
 private let id = StoreCallID(1)
 
-@Suite struct `What a component hears` {
+@Suite struct `Store events for components` {
   /// Returns the component's event when its only member responds with `result`.
   private func event(
     to call: StoreCall, _ result: Result<Bytes, CallFailure>
@@ -21,7 +21,7 @@ private let id = StoreCallID(1)
     return StoreEvent(try #require(harness.reports.first))
   }
 
-  @Test func `each call is answered in its own kind`() throws {
+  @Test func `each kind of call gets the matching kind of result`() throws {
     let cases: [(StoreCall, Bytes, StoreResult)] = [
       (
         .range(RangeRequest(key: "k")), RangeResponse(count: 3).encoded,
@@ -54,13 +54,13 @@ private let id = StoreCallID(1)
     (.status(.stopped), .unknown), (.status(.deadlineExceeded), .unknown),
     (reset, .unknown), (.deadline, .unknown),
   ])
-  func `a write that fails is refused or its outcome unknown`(
+  func `a failed write is reported as rejected or as having an unknown outcome`(
     failure: CallFailure, expected: StoreResult
   ) throws {
     #expect(try event(to: .txn(write), .failure(failure)) == .completed(id, expected))
   }
 
-  @Test func `deliveries name the last revision that they complete`() {
+  @Test func `a watch delivery carries the last revision that it completes`() {
     let watch = StoreWatchID(1)
     // While the watch catches up, the header's revision is ahead of the events.
     let events = WatchResponse(header: header(9), events: [put("k", at: 5)])

@@ -5,8 +5,8 @@ import Testing
 
 @testable import StoreClientCore
 
-@Suite struct `What a watch has delivered` {
-  @Test func `a new stream goes on behind the last event`() {
+@Suite struct `Watch cursor` {
+  @Test func `a new stream resumes after the last event`() {
     var cursor = WatchCursor(WatchCreateRequest(key: "k", startRevision: 5))
     #expect(
       cursor.advance(WatchResponse(header: header(9), created: true)) == .created(revision: 9))
@@ -20,20 +20,20 @@ import Testing
     #expect(cursor.request.startRevision == 21)
   }
 
-  @Test func `a watch from now on does not skip what happens while it reconnects`() {
+  @Test func `a watch from the current revision misses no events while it reconnects`() {
     var cursor = WatchCursor(WatchCreateRequest(key: "k"))
     _ = cursor.advance(WatchResponse(header: header(9), created: true))
     #expect(cursor.request.startRevision == 10)
   }
 
-  @Test func `progress behind a future start does not move the start back`() {
+  @Test func `a progress notification does not lower a future start revision`() {
     var cursor = WatchCursor(WatchCreateRequest(key: "k", startRevision: 100))
     _ = cursor.advance(WatchResponse(header: header(9), created: true))
     _ = cursor.advance(WatchResponse(header: header(12)))
     #expect(cursor.request.startRevision == 100)
   }
 
-  @Test func `cancellations end the watch by their reason`() {
+  @Test func `a cancellation ends the watch with the matching error`() {
     var cursor = WatchCursor(WatchCreateRequest(key: "k"))
     #expect(
       cursor.advance(WatchResponse(canceled: true, compactRevision: 40))
@@ -51,7 +51,7 @@ import Testing
   }
 }
 
-@Suite struct `A client's watches` {
+@Suite struct `Client watches` {
   private let id = StoreWatchID(1)
 
   private func created(_ revision: Int64) -> Bytes {
@@ -59,7 +59,9 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func `a watch leaves a member that timed out once another one responds`(isCreated: Bool) throws {
+  func `a watch moves from a member that timed out once another one responds`(isCreated: Bool)
+    throws
+  {
     var harness = ClientCoreHarness()
     harness.step(.watch(id, WatchCreateRequest(key: "k")))
     let first = try #require(harness.opened.first).stream
@@ -91,7 +93,8 @@ import Testing
     #expect(harness.reports.isEmpty)
   }
 
-  @Test func `progress is asked for once the watch is taken, and again on the next stream`() throws
+  @Test func `progress is requested once the watch is created, and again on the next stream`()
+    throws
   {
     let progress = WatchRequest(requestUnion: .progress(WatchProgressRequest())).encoded
     var harness = ClientCoreHarness()
@@ -108,7 +111,7 @@ import Testing
     #expect(StoreEvent(harness.reports[0]) == .delivered(id, .events(revision: 4, [])))
   }
 
-  @Test func `a member that lost its leader is left, a refusal ends the watch`() throws {
+  @Test func `a watch moves from a member without a leader, and ends on a rejection`() throws {
     var harness = ClientCoreHarness()
     harness.step(.watch(id, WatchCreateRequest(key: "k", startRevision: 2)))
     let first = try #require(harness.opened.first).stream

@@ -10,9 +10,9 @@ import Testing
 
 @testable import StoreCommands
 
-@Suite struct `Texts as Go writes them` {
+@Suite struct `Go-compatible formatting` {
   // Recorded: `etcdctl get -w fields`.
-  @Test func `quotes escape what Go escapes`() {
+  @Test func `quoted strings use Go's escapes`() {
     #expect(GoText.quoted(Bytes([0x01, 0xFF, 0x22])) == #""\x01\xff\"""#)
     #expect(GoText.quoted("{\"x\":1}") == #""{\"x\":1}""#)
     #expect(GoText.quoted("é\t\\\u{7F}\u{200B}\u{E000}") == #""é\t\\\x7f\u200b\ue000""#)
@@ -25,7 +25,7 @@ import Testing
     (.zero, "0s"), (.nanoseconds(1), "1ns"), (.nanoseconds(1_100), "1.1µs"),
     (.seconds(2), "2s"), (.seconds(60), "1m0s"), (.milliseconds(5_445_300), "1h30m45.3s"),
   ])
-  func `durations drop what is zero behind the point`(duration: Duration, text: String) {
+  func `durations omit trailing zeros after the decimal point`(duration: Duration, text: String) {
     #expect(duration.goText == text)
   }
 
@@ -39,7 +39,7 @@ import Testing
     #expect(GoText.humanized(bytes) == text)
   }
 
-  @Test func `numbers that are none are explained as strconv does`() {
+  @Test func `invalid numbers get strconv's error messages`() {
     #expect(GoText.parseIntError("zz") == #"strconv.ParseInt: parsing "zz": invalid syntax"#)
     #expect(
       GoText.parseIntError("99999999999999999999")
@@ -48,7 +48,7 @@ import Testing
 }
 
 @Suite struct `Arguments as bytes` {
-  @Test func `any bytes pass through a text unchanged`() {
+  @Test func `any bytes survive conversion to an argument and back`() {
     var random = PRNG(seed: 5)
     let genuine = Array("\u{10FF80}\u{10FFFF}é\u{FFFD}".utf8)
     #expect(ArgumentText.bytes(ArgumentText.text(Bytes(genuine))) == Bytes(genuine))
@@ -62,8 +62,8 @@ import Testing
   }
 }
 
-@Suite struct `Scripts` {
-  @Test func `words are cut at spaces outside quotes`() throws {
+@Suite struct `Transaction scripts` {
+  @Test func `words are split at spaces outside quotes`() throws {
     #expect(
       try ScriptWords.split(#"  put "x y" "a\"b\x41" 's q'  plain"mid "#)
         == ["put", "x y", "a\"bA", "s q", "plain\"mid"])
@@ -99,11 +99,11 @@ import Testing
     #"foo("a") = "0""#, #"mod("a") = "99999999999999999999""#, #"mod("a\") = "0""#,
     #"ver("k") = "1"#,
   ])
-  func `what is no comparison is refused`(line: String) {
+  func `a malformed comparison is rejected`(line: String) {
     #expect(throws: CommandFailure.self) { try Compare(script: line) }
   }
 
-  @Test func `no line makes the reader trap`() {
+  @Test func `no input line crashes the parser`() {
     let pieces = [
       "mod(\"a\") > \"0\"", "put ", "get ", "\"", "\\", "'", "(", ")", "--lease=", "\\x4", "\\777",
       "\\U0011ffff", "é", " ", "-", "=", "--prefix", "--limit", "\u{301}",
@@ -177,12 +177,12 @@ private final class RecordedConsole: Sendable {
   }
 }
 
-@Suite struct `Verbs` {
+@Suite struct `Store subcommands` {
   private func responding(_ response: some ProtobufMessage) -> ScriptedMembers {
     ScriptedMembers(["127.0.0.1:12379": .init(calls: [.success(response.encoded)])])
   }
 
-  @Test func `documents are laid out on a terminal and untouched elsewhere`() throws {
+  @Test func `JSON values are indented on a terminal and unchanged elsewhere`() throws {
     let response = RangeResponse(kvs: [KeyValue(key: "k", value: "{\"a\":[1]}")], count: 1)
     let piped = RecordedConsole(responding(response))
     #expect(try piped.run("get k") == 0)
@@ -195,7 +195,7 @@ private final class RecordedConsole: Sendable {
     #expect(hex.output.hasPrefix("\\x6b\n\\x7b"))
   }
 
-  @Test func `denials come with what to do about them`() throws {
+  @Test func `a permission error includes a hint`() throws {
     let members = ScriptedMembers([
       "127.0.0.1:12379": .init(calls: [.failure(.status(.permissionDenied))])
     ])
@@ -205,7 +205,7 @@ private final class RecordedConsole: Sendable {
     #expect(console.errors.contains("with O=root; see 'keelson help roles'"))
   }
 
-  @Test func `the environment cannot widen what a verb does`() throws {
+  @Test func `environment variables cannot widen the keys that a command affects`() throws {
     let members = responding(DeleteRangeResponse(deleted: 1))
     let console = RecordedConsole(members, environment: ["KEELSON_PREFIX": "true"])
     #expect(try console.run("del k --write-out=json") == 0)
@@ -225,7 +225,7 @@ private final class RecordedConsole: Sendable {
       ])
   }
 
-  @Test func `a JWT is sent as it is`() throws {
+  @Test func `a JWT is sent unchanged`() throws {
     let members = ScriptedMembers(["a:1": .init(calls: [.success(PutResponse().encoded)])])
     #expect(try RecordedConsole(members).run("put k v --endpoints a:1 --auth-jwt-token a.b.c") == 0)
     #expect(members.log.last == "a:1 put token=a.b.c")
@@ -237,7 +237,7 @@ private final class RecordedConsole: Sendable {
       try RecordedConsole(members).run("put k v --endpoints a:1 --insecure-transport=false") == 0)
   }
 
-  @Test func `flags before the verb move behind it`() {
+  @Test func `flags before the subcommand are moved after it`() {
     #expect(
       StoreCommand.subcommandFirst(["--endpoints", "x:1", "--hex", "-w=json", "lease", "list", "a"])
         == ["lease", "list", "--endpoints", "x:1", "--hex", "-w=json", "a"])
@@ -249,7 +249,7 @@ private final class RecordedConsole: Sendable {
     #expect(StoreCommand.subcommandFirst(["--cert"]) == ["--cert"])
   }
 
-  @Test func `every verb has its flags and tells them`() throws {
+  @Test func `every subcommand lists its flags in its help`() throws {
     for command in StoreCommand.all {
       let console = RecordedConsole()
       #expect(try console.run(command.path.joined(separator: " ") + " --help") == 0)
@@ -257,7 +257,7 @@ private final class RecordedConsole: Sendable {
     }
   }
 
-  @Test func `a node's wishes stand beside its reports`() throws {
+  @Test func `diff shows a node's desired state next to its reported state`() throws {
     func pod(_ uid: String, _ side: String, _ text: String, at revision: Int64 = 5) -> KeyValue {
       KeyValue(
         key: Bytes("/nodes/n1/\(side)/pods/\(uid)"), modRevision: revision, value: Bytes(text))
@@ -293,7 +293,7 @@ private final class RecordedConsole: Sendable {
   }
 }
 
-@Suite struct `Where the store is` {
+@Suite struct `Endpoint configuration` {
   private func configuration(
     _ arguments: String, environment: [String: String] = [:], file: String? = nil
   ) throws -> (status: Int32, ClientConfiguration?, errors: String) {
@@ -310,7 +310,7 @@ private final class RecordedConsole: Sendable {
   private let fileCredentials = StoreCredentials(
     trustedCAs: "/d/ca.crt", certificate: "/c.crt", key: "/d/c.key")
 
-  @Test func `flags win over the environment, which wins over the file`() throws {
+  @Test func `flags override the environment, which overrides the client file`() throws {
     let environment = ["KEELSON_ENDPOINTS": "http://e:2", "ETCDCTL_ENDPOINTS": "http://f:3"]
     let flags = try configuration(
       "--endpoints=http://g:4,http://g:5", environment: environment, file: file)
@@ -330,7 +330,7 @@ private final class RecordedConsole: Sendable {
     #expect(none.1?.endpoints == ["127.0.0.1:12379", "127.0.0.1:22379", "127.0.0.1:32379"])
   }
 
-  @Test func `the file's certificates go with its endpoints or with TLS ones`() throws {
+  @Test func `the client file's certificates are used with its own or any TLS endpoints`() throws {
     let plain = try configuration("--endpoints=http://g:4", file: file)
     #expect(plain.1?.credentials == StoreCredentials())
     let secure = try configuration("--endpoints=https://g:4", file: file)
@@ -344,13 +344,13 @@ private final class RecordedConsole: Sendable {
     "[", "[]", "{}", #"{"endpoints":[]}"#, #"{"endpoints":[1]}"#,
     #"{"endpoints":["h:1"],"cert":7}"#, #"{"endpoints":["h:1"],"cert":"/c"}"#,
   ])
-  func `a file that is wrong is an error that names it`(document: String) throws {
+  func `an invalid client file causes an error that names it`(document: String) throws {
     let (status, _, errors) = try configuration("", file: document)
     #expect(status == 128)
     #expect(errors.contains("/d/client.json") || errors.contains("certificate or key"))
   }
 
-  @Test func `the folder is KEELSON_DIR, else root's, else the user's`() {
+  @Test func `the state directory is KEELSON_DIR, or else root's or the user's default`() {
     let home = ["HOME": "/home/u"]
     #expect(ClientFile.path(environment: home, isRoot: false) == "/home/u/.keelson/client.json")
     #expect(ClientFile.path(environment: home, isRoot: true) == "/var/lib/keelson/client.json")

@@ -25,7 +25,7 @@ import Testing
     return printer.text(rows(target, entries), at: 9)
   }
 
-  @Test func `keys are matched by what follows their prefixes`() {
+  @Test func `keys are matched by their suffixes`() {
     let entries = [
       entry("/d/equal", "1", at: 9), entry("/a/equal", "1"), entry("/d/missing", "1"),
       entry("/a/extra", "1"), entry("/d/done", "in"), entry("/a/done", "out", at: 6),
@@ -98,7 +98,7 @@ import Testing
   }
 
   @Test(arguments: 0..<UInt64(20))
-  func `the updates of a watch add up to a fresh comparison`(seed: UInt64) {
+  func `the updates of a watch produce the same rows as a new comparison`(seed: UInt64) {
     var random = PRNG(seed: seed)
     let target = seed % 2 == 0 ? prefixes : .allNodes
     let names = ["heartbeat", "desired/pods/p", "actual/pods/p", "desired/k", "actual/k"]

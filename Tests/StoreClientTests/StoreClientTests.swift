@@ -25,8 +25,8 @@ private func change(_ key: Bytes, at revision: Int64) -> Bytes {
   ).encoded
 }
 
-@Suite struct `A client for tasks` {
-  @Test func `each call is answered in its own kind, over one connection`() throws {
+@Suite struct `The async store client` {
+  @Test func `each kind of call gets its typed response, over one connection`() throws {
     let loop = try EventLoop()
     let members = ScriptedMembers([
       endpoint: .init(calls: [
@@ -58,7 +58,7 @@ private func change(_ key: Bytes, at revision: Int64) -> Bytes {
     #expect(members.log == [])
   }
 
-  @Test func `a cancelled task ends its watch, on its member too`() throws {
+  @Test func `cancelling a task ends its watch, also on the member`() throws {
     let loop = try EventLoop()
     let members = ScriptedMembers([endpoint: .init(streams: [[created(1), change("k", at: 2)]])])
     let client = try client(members, loop)
@@ -80,7 +80,7 @@ private func change(_ key: Bytes, at revision: Int64) -> Bytes {
     #expect(loop.run(atMost: .seconds(10)) { members.log.last == "a:1 cancel" })
   }
 
-  @Test func `a watch that is not read holds its member back`() throws {
+  @Test func `an unread watch applies backpressure to its member`() throws {
     let loop = try EventLoop()
     let messages = [created(1)] + (2...400).map { change("k", at: $0) }
     let members = ScriptedMembers([endpoint: .init(streams: [messages])])
@@ -97,7 +97,7 @@ private func change(_ key: Bytes, at revision: Int64) -> Bytes {
     #expect(members.log.contains("a:1 resume"))
   }
 
-  @Test func `the renewals of a lease end with it`() throws {
+  @Test func `the keep-alive sequence ends when the lease expires`() throws {
     let loop = try EventLoop()
     let members = ScriptedMembers([
       endpoint: .init(calls: [.success(LeaseKeepAliveResponse(id: 7, ttl: 0).encoded)])
@@ -111,10 +111,10 @@ private func change(_ key: Bytes, at revision: Int64) -> Bytes {
   }
 }
 
-@Suite struct `A component's caller` {
+@Suite struct `StoreCaller for components` {
   private let range = StoreCall.range(RangeRequest(key: "k"))
 
-  @Test func `hears its answers on the loop, and nothing once it is closed`() throws {
+  @Test func `the caller delivers responses on the loop, and none after it is closed`() throws {
     let loop = try EventLoop()
     let responses = (1...3).map {
       Result<Bytes, CallFailure>.success(RangeResponse(count: $0).encoded)

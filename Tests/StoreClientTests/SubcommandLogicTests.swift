@@ -57,7 +57,7 @@ private func delete(_ key: Bytes, at revision: Int64) -> Event {
   }
 }
 
-@Suite struct `Reports of checks` {
+@Suite struct `Check reports` {
   @Test func `hashes are compared only between the same revisions`() {
     func differing(_ members: (revision: Int64, compacted: Int64, hash: UInt32)...) -> [Int64] {
       let responses = members.map {

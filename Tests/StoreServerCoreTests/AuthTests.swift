@@ -6,11 +6,11 @@ import Testing
 
 @testable import StoreServerCore
 
-@Suite struct `Users on three members` {
+@Suite struct `Users and roles in a three-member cluster` {
   private let root = ClientIdentity.token("root")
   private let app = ClientIdentity.token("app")
 
-  @Test func `are not added while a member has an older format`() throws {
+  @Test func `roles cannot be added while a member has an older format`() throws {
     let old = NodeID(0x1003)
     let cluster = try TestCluster(3) { if $0.id == old { $0.format = 2 } }
     _ = try cluster.awaitLeader()
@@ -23,13 +23,13 @@ import Testing
     #expect(cluster.status(.roleAdd, AuthRoleAddRequest(name: "r")) == .ok)
   }
 
-  @Test func `can be added as soon as a new cluster starts`() throws {
+  @Test func `roles can be added as soon as a new cluster starts`() throws {
     let cluster = try TestCluster()
     cluster.advance(until: { cluster.leader != nil }, "a leader", settling: 1)
     #expect(cluster.status(.roleAdd, AuthRoleAddRequest(name: "r")) == .ok)
   }
 
-  @Test func `leave no token in the log before they are first used`() throws {
+  @Test func `no token identity enters the log before authentication is first used`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     var sent = Bytes()
@@ -41,7 +41,7 @@ import Testing
     #expect(sent.text.contains("the-key") && !sent.text.contains("the-user"))
   }
 
-  @Test func `put only the hash of a password into the log`() throws {
+  @Test func `only the hash of a password enters the log`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     cluster.advance(.seconds(1))
@@ -59,7 +59,7 @@ import Testing
     #expect(sent.text.contains(Base64.encode("$2a$hash")) && !sent.text.contains("hunter2"))
   }
 
-  @Test func `hash no password for a client that may not change users`() throws {
+  @Test func `no password is hashed for a client that may not change users`() throws {
     let cluster = try TestCluster.withUsers()
     let request = AuthUserAddRequest(name: "u", password: "p")
     #expect(cluster.status(.userAdd, request, as: app) == .permissionDenied)
@@ -67,7 +67,7 @@ import Testing
     #expect(cluster.passwordJobs.isEmpty)
   }
 
-  @Test func `share one token secret, also after a restart`() throws {
+  @Test func `all members share one token secret, also after a restart`() throws {
     let cluster = try TestCluster.withUsers()
     try cluster.kill(cluster.ids[1])
     try cluster.start(cluster.ids[1])
@@ -77,7 +77,7 @@ import Testing
         == Array(repeating: Bytes("secret of \(cluster.ids[0])"), count: 3))
   }
 
-  @Test func `lose an open watch with their permission`() throws {
+  @Test func `an open watch ends when its user loses the permission`() throws {
     let cluster = try TestCluster.withUsers()
     let create = WatchRequest(requestUnion: .create(WatchCreateRequest(prefix: "app/")))
     let watch = cluster.send(cluster.ids[2], .watch, create, as: app)
@@ -93,7 +93,9 @@ import Testing
         == "rpc error: code = PermissionDenied desc = etcdserver: permission denied")
   }
 
-  @Test func `are not enabled while controllers without certificate roles use the store`() throws {
+  @Test func `auth cannot be enabled while controllers use the store without certificate roles`()
+    throws
+  {
     let cluster = try TestCluster.withUsers(enabling: false)
     for key in ["/election/deployment/1", "/registry/namespaces/default"] {
       #expect(cluster.status(.put, PutRequest(key: Bytes(key))) == .ok)
@@ -102,7 +104,7 @@ import Testing
     #expect(rejection.code == 9 && rejection.text.contains("certificate roles"))
   }
 
-  @Test func `do not keep a member from seeding certificate roles`() throws {
+  @Test func `a member can seed certificate roles while auth is enabled`() throws {
     let cluster = try TestCluster.withUsers()
     try cluster.kill(cluster.ids[0])
     try cluster.node(cluster.ids[0]).configuration.certificateRoles = #"{"roles": []}"#
@@ -112,7 +114,7 @@ import Testing
     #expect(cluster.status(.put, PutRequest(key: "k"), as: administrator) == .ok)
   }
 
-  @Test func `do not stop automatic compaction`() throws {
+  @Test func `automatic compaction continues while auth is enabled`() throws {
     let cluster = try TestCluster.withUsers {
       $0.limits.autoCompaction = .periodic(retention: .seconds(1))
     }

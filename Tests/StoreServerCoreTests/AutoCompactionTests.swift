@@ -51,8 +51,8 @@ private struct CompactionDriver {
   }
 }
 
-@Suite struct `What is compacted by itself` {
-  @Test func `nothing where the policy is off`() {
+@Suite struct `Automatic compaction policies` {
+  @Test func `nothing is compacted if the policy is off`() {
     var driver = CompactionDriver(.off)
     driver.run(until: .seconds(100_000), tick: .seconds(10))
     #expect(driver.proposals == [])
@@ -60,7 +60,7 @@ private struct CompactionDriver {
 
   /// etcd, Documentation/op-guide/maintenance, "Auto Compaction": under an hour it waits for one
   /// retention, then compacts once per retention, to the revision of one retention ago.
-  @Test func `under an hour: once per retention, to the revision of then`() {
+  @Test func `a retention under an hour compacts once per retention period`() {
     var driver = CompactionDriver(.periodic(retention: .seconds(300)))
     // The revision is 1 at the first tick and grows by one per tick, so it is s at second s.
     driver.run(until: .seconds(1600), tick: .seconds(1))
@@ -72,7 +72,7 @@ private struct CompactionDriver {
       ])
   }
 
-  @Test func `over an hour: it waits for one retention, then compacts every hour`() {
+  @Test func `a retention over an hour waits for one period, then compacts every hour`() {
     var driver = CompactionDriver(.periodic(retention: .seconds(24 * 3600)))
     driver.run(until: .seconds(28 * 3600), tick: .seconds(60))
     // Revision r at minute r; samples every 6 minutes from minute 1 on.
@@ -83,7 +83,7 @@ private struct CompactionDriver {
       ])
   }
 
-  @Test func `by number: every five minutes, all but the newest`() {
+  @Test func `revision mode compacts all but the latest revisions every five minutes`() {
     var driver = CompactionDriver(.revisions(100))
     driver.run(until: .seconds(1000), tick: .seconds(1))
     #expect(
@@ -92,13 +92,13 @@ private struct CompactionDriver {
       ])
   }
 
-  @Test func `by number: nothing as long as there are fewer`() {
+  @Test func `revision mode compacts nothing while there are too few revisions`() {
     var driver = CompactionDriver(.revisions(.max))
     driver.run(until: .seconds(2000), tick: .seconds(1))
     #expect(driver.proposals == [])
   }
 
-  @Test func `what did not change since is not compacted again`() {
+  @Test func `an unchanged store is not compacted again`() {
     var driver = CompactionDriver(.periodic(retention: .seconds(10)))
     driver.run(until: .seconds(20), tick: .seconds(1))
     driver.run(until: .seconds(60), tick: .seconds(1), writes: 0)
@@ -113,7 +113,7 @@ private struct CompactionDriver {
     #expect(driver.proposals == idleProposals)
   }
 
-  @Test func `a store that nobody wrote to is left alone`() {
+  @Test func `a store without writes is never compacted`() {
     for policy in [AutoCompactionPolicy.periodic(retention: .seconds(1)), .revisions(1)] {
       var driver = CompactionDriver(policy)
       driver.run(until: .seconds(10_000), tick: .seconds(1), writes: 0)
@@ -121,7 +121,7 @@ private struct CompactionDriver {
     }
   }
 
-  @Test func `what does not come is tried again after a tenth of the period`() {
+  @Test func `a lost compaction proposal is retried after a tenth of the period`() {
     var driver = CompactionDriver(.periodic(retention: .seconds(100)))
     driver.appliesProposals = false
     driver.run(until: .seconds(135), tick: .seconds(1))
@@ -134,7 +134,7 @@ private struct CompactionDriver {
   }
 
   /// etcd's compactors also keep sampling while they are paused.
-  @Test func `who begins to lead knows the ages of revisions`() {
+  @Test func `a new leader already knows the ages of revisions`() {
     var driver = CompactionDriver(.periodic(retention: .seconds(100)))
     driver.mayCompact = false
     driver.run(until: .seconds(1000), tick: .seconds(1))
@@ -144,7 +144,7 @@ private struct CompactionDriver {
     #expect(driver.proposals == [.init(.seconds(1001), 901)])
   }
 
-  @Test func `no revision is taken for older than it is, however ticks fall`() {
+  @Test func `a revision's age is never overestimated, for any timing of ticks`() {
     var random = PRNG(seed: 17)
     for retention in [Duration.milliseconds(1), .milliseconds(300), .seconds(7), .seconds(9000)] {
       var compaction = AutoCompaction(.periodic(retention: retention), at: CompactionDriver.start)
@@ -171,14 +171,14 @@ private struct CompactionDriver {
     }
   }
 
-  @Test func `a long retention is bounded in memory`() {
+  @Test func `a long retention uses a bounded number of samples`() {
     var driver = CompactionDriver(.periodic(retention: .seconds(100_000 * 3600)))
     driver.run(until: .seconds(120_000 * 3600), tick: .seconds(3600))
     #expect(driver.compaction.sampleCount <= 1002)
     #expect(driver.compacted > 10_000)
   }
 
-  @Test func `zero is no retention`() async {
+  @Test func `a retention of zero traps`() async {
     await #expect(processExitsWith: .failure) {
       _ = AutoCompaction(.periodic(retention: .zero), at: Instant(nanoseconds: 0))
     }
@@ -188,7 +188,7 @@ private struct CompactionDriver {
   }
 }
 
-@Suite struct `A leader that compacts` {
+@Suite struct `Automatic compaction in a cluster` {
   private static func cluster(
     _ count: Int = 3, retention: Duration = .seconds(2),
     _ change: (inout MemberConfiguration) -> Void = { _ in }
@@ -204,7 +204,7 @@ private struct CompactionDriver {
     try cluster.ids.map { try cluster.stats($0).compactRevision }
   }
 
-  @Test func `compacts all members alike, and says so`() throws {
+  @Test func `the leader compacts all members to the same revision and reports it`() throws {
     let cluster = try Self.cluster()
     let leader = try cluster.awaitLeader()
     for number in 0..<10 { _ = try cluster.put(leader, "k", Bytes("v\(number)")) }
@@ -232,7 +232,7 @@ private struct CompactionDriver {
   }
 
   /// Revision mode checks every five minutes.
-  @Test func `keeps the newest revisions where it is to keep a number of them`() throws {
+  @Test func `revision mode keeps the configured number of revisions`() throws {
     let cluster = try TestCluster(1) { $0.limits.autoCompaction = .revisions(10) }
     let leader = try cluster.awaitLeader()
     for number in 0..<30 { _ = try cluster.put(leader, "k", Bytes("v\(number)")) }
@@ -246,7 +246,7 @@ private struct CompactionDriver {
     #expect(try cluster.stats(leader).compactRevision == 22)
   }
 
-  @Test func `writes nothing while nobody else does`() throws {
+  @Test func `an idle cluster proposes no compactions`() throws {
     let cluster = try Self.cluster()
     let leader = try cluster.awaitLeader()
     _ = try cluster.put(leader, "k", "v")
@@ -258,7 +258,7 @@ private struct CompactionDriver {
     #expect(after.lastIndex == before.lastIndex && after.term == before.term)
   }
 
-  @Test func `is followed by one that goes on`() throws {
+  @Test func `a new leader continues the compaction schedule`() throws {
     let cluster = try Self.cluster()
     let leader = try cluster.awaitLeader()
     _ = try cluster.put(leader, "k", "v2")
@@ -274,7 +274,7 @@ private struct CompactionDriver {
     #expect(try compactRevisions(cluster) == [3, 3, 3])
   }
 
-  @Test func `does so where certificate roles are in force`() throws {
+  @Test func `automatic compaction works with certificate roles`() throws {
     let cluster = try Self.cluster { $0.certificateRoles = #"{"roles": []}"# }
     let leader = try cluster.awaitLeader()
     cluster.advance(.seconds(1))
@@ -286,7 +286,7 @@ private struct CompactionDriver {
   }
 
   /// Both compactions are in one batch. The second is rejected, which is harmless.
-  @Test func `is not disturbed by a client that is faster`() throws {
+  @Test func `a client's earlier compaction does not disturb automatic compaction`() throws {
     let cluster = try Self.cluster(1)
     let leader = try cluster.awaitLeader()
     for number in 0..<5 { _ = try cluster.put(leader, "k", Bytes("\(number)")) }
@@ -303,7 +303,7 @@ private struct CompactionDriver {
     #expect(node.stopped == nil)
   }
 
-  @Test func `never lets a store of the same keys run full`() throws {
+  @Test func `overwriting the same keys never exceeds the quota`() throws {
     let cluster = try Self.cluster(retention: .milliseconds(300)) { configuration in
       configuration.limits.quotaBytes = 600 << 10
     }

@@ -4,8 +4,8 @@ import Testing
 
 @testable import StoreServerCore
 
-@Suite struct `A member's backup` {
-  @Test func `ends when nobody reads it for thirty seconds`() throws {
+@Suite struct `Backup streams` {
+  @Test func `a backup ends if its client does not read for thirty seconds`() throws {
     let cluster = try TestCluster(1)
     let id = try cluster.awaitLeader()
     let value = Bytes(Array(repeating: 1, count: 50_000))

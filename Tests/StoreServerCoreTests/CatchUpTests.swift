@@ -8,7 +8,7 @@ import Testing
 @testable import StoreServerCore
 
 /// A checkpoint is an old state, and later entries are applied only after the start.
-@Suite struct `A member that starts again` {
+@Suite struct `Catch-up after a restart` {
   private let all = RangeRequest(key: Bytes([0]), rangeEnd: Bytes([0]), serializable: true)
 
   private func write(_ cluster: TestCluster, _ count: Int, at id: NodeID) throws {
@@ -20,7 +20,7 @@ import Testing
     return try messages.first.map { try RangeResponse(decoding: $0).kvs.count }
   }
 
-  @Test func `answers a serializable read once it has all it had`() throws {
+  @Test func `a restarted member serves a serializable read only after it has caught up`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     try write(cluster, 40, at: leader)
@@ -33,7 +33,7 @@ import Testing
     #expect(try keys(cluster, origin) == 40)
   }
 
-  @Test func `tells a watch from now no old write`() throws {
+  @Test func `a watch from the current revision gets no old writes after a restart`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     try write(cluster, 10, at: leader)
@@ -52,7 +52,7 @@ import Testing
     #expect(revisions == [try #require(last.header?.revision)])
   }
 
-  @Test func `forgets a watch whose client went while it waited`() throws {
+  @Test func `a waiting watch is dropped when its client disconnects`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let killed = try #require(cluster.ids.first { $0 != leader })
@@ -66,7 +66,7 @@ import Testing
   }
 
   /// Otherwise the watch of an ended stream would never be closed.
-  @Test func `forgets a watch whose stream ended while it waited`() throws {
+  @Test func `a waiting watch is dropped when its stream ends`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let killed = try #require(cluster.ids.first { $0 != leader })
@@ -84,7 +84,7 @@ import Testing
   }
 
   /// Entries that the leader could not replicate are uncommitted, so they must not be visible.
-  @Test func `answers alone with exactly what it had`() throws {
+  @Test func `a member restarted without peers serves exactly its previous state`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     try write(cluster, 20, at: leader)
@@ -99,7 +99,7 @@ import Testing
   }
 
   /// A leader applies entries that are durable on its followers before they are on its own disk.
-  @Test func `stays silent alone where its log lacks what it had applied`() throws {
+  @Test func `a member without peers serves nothing if its log lacks applied entries`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     cluster.advance(.seconds(1))
@@ -118,7 +118,7 @@ import Testing
     #expect(try keys(cluster, origin) == 1)
   }
 
-  @Test func `answers a read that nobody can answer with an error in time`() throws {
+  @Test func `a read that cannot be served times out`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     try cluster.node(leader).isDiskStalled = true
@@ -132,8 +132,8 @@ import Testing
   }
 }
 
-@Suite struct `A new member` {
-  @Test func `delays its status for a few seconds, and then reports it without a leader`() throws {
+@Suite struct `Catch-up of a new member` {
+  @Test func `a new member delays its status, and then reports that it has no leader`() throws {
     let cluster = try TestCluster()
     for other in cluster.ids.dropFirst() { try cluster.kill(other) }
     let origin = cluster.send(cluster.ids[0], .status, StatusRequest())
@@ -144,16 +144,16 @@ import Testing
   }
 }
 
-@Suite struct `The mark of what is applied` {
+@Suite struct `The applied mark` {
   private let older = AppliedMark(EntryID(term: Term(2), index: LogIndex(9)))
   private let newer = AppliedMark(EntryID(term: Term(3), index: LogIndex(10)))
 
-  @Test func `is the later of two slots`() {
+  @Test func `the later of the two slots is used`() {
     #expect(AppliedMark.latest(in: Bytes(older.encoded.array + newer.encoded.array)) == newer)
     #expect(AppliedMark.latest(in: Bytes(newer.encoded.array + older.encoded.array)) == newer)
   }
 
-  @Test func `is the other slot where a kill hit one in the middle`() {
+  @Test func `the other slot is used if a kill interrupted a write`() {
     for cut in 0..<AppliedMark.slotBytes {
       let torn = newer.encoded.array.prefix(cut) + older.encoded.array.dropFirst(cut)
       let found = AppliedMark.latest(in: Bytes(older.encoded.array + torn))
@@ -161,7 +161,7 @@ import Testing
     }
   }
 
-  @Test func `is none in a new file, an empty one and a damaged one`() {
+  @Test func `a new, empty or damaged file has no mark`() {
     #expect(AppliedMark.latest(in: Bytes([UInt8](repeating: 0, count: 64))) == nil)
     #expect(AppliedMark.latest(in: Bytes()) == nil)
     #expect(AppliedMark.latest(in: Bytes([UInt8](repeating: 0xFF, count: 64))) == nil)

@@ -5,8 +5,8 @@ import Testing
 
 @testable import StoreServerCore
 
-@Suite struct `A checkpoint that is copied from a peer` {
-  @Test func `raises the term of the repaired member`() throws {
+@Suite struct `Checkpoint repair from a peer` {
+  @Test func `a copied checkpoint raises the term of the repaired member`() throws {
     let cluster = try TestCluster { $0.limits.checkpointLogBytes = 1 }
     let damaged = try cluster.awaitLeader()
     let term = try cluster.stats(damaged).term

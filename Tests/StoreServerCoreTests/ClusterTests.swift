@@ -8,9 +8,9 @@ import WAL
 
 @testable import StoreServerCore
 
-@Suite struct `Members that answer clients` {
+@Suite struct `Serving clients` {
   @Test(arguments: [1, 3])
-  func `has a leader without waiting for a time-out when it starts`(count: Int) throws {
+  func `a new cluster elects a leader without waiting for a timeout`(count: Int) throws {
     let cluster = try TestCluster(count)
     for id in cluster.ids { cluster.step(id, .started) }
     cluster.advance(.milliseconds(300))
@@ -24,7 +24,7 @@ import WAL
     #expect(try cluster.leader == leader && cluster.stats(leader).term == term)
   }
 
-  @Test func `one member alone elects itself, writes and reads`() throws {
+  @Test func `a single member elects itself and serves writes and reads`() throws {
     let cluster = try TestCluster(1)
     let id = try cluster.awaitLeader()
     let put = try cluster.put(id, "a", "1")
@@ -37,7 +37,7 @@ import WAL
     #expect(got.kvs.map(\.modRevision) == [2])
   }
 
-  @Test func `a write at any member is read at any member`() throws {
+  @Test func `a write to any member can be read from any member`() throws {
     let cluster = try TestCluster()
     _ = try cluster.awaitLeader()
     for (position, id) in cluster.ids.enumerated() {
@@ -51,7 +51,7 @@ import WAL
     }
   }
 
-  @Test func `a turn's writes are one entry and one write to the log`() throws {
+  @Test func `the writes of one step become one entry and one log write`() throws {
     let cluster = try TestCluster(1)
     let id = try cluster.awaitLeader()
     cluster.advance(.seconds(1))
@@ -69,7 +69,9 @@ import WAL
     #expect(try cluster.node(id).diskWrites == writes + 1)
   }
 
-  @Test func `a Txn compares and writes; one that only reads leaves the log alone`() throws {
+  @Test func `a transaction compares and writes, and a read-only one does not enter the log`()
+    throws
+  {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     _ = try cluster.put(leader, "a", "1")
@@ -94,7 +96,7 @@ import WAL
     #expect(try cluster.value(leader, "a") == "2")
   }
 
-  @Test func `requests that etcd refuses are refused before they are proposed`() throws {
+  @Test func `requests that etcd rejects are rejected before they are proposed`() throws {
     let cluster = try TestCluster(1)
     let id = try cluster.awaitLeader()
     cluster.advance(.seconds(1))
@@ -109,7 +111,7 @@ import WAL
     #expect(try cluster.stats(id).lastIndex == before)
   }
 
-  @Test func `without a leader a write ends in a timeout, 5 s and two elections later`() throws {
+  @Test func `without a leader, a write times out after 5 s plus two election timeouts`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let follower = try #require(cluster.ids.first { $0 != leader })
@@ -139,7 +141,7 @@ import WAL
     #expect(try cluster.value(follower, "late") == "1")
   }
 
-  @Test func `members that publish themselves are listed with name and URLs`() throws {
+  @Test func `members are listed with their published names and URLs`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     cluster.advance(.seconds(1))
@@ -165,7 +167,7 @@ import WAL
     }
   }
 
-  @Test func `with no change nothing is written and nothing is read`() throws {
+  @Test func `an idle cluster neither writes nor reads`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let _: LeaseGrantResponse = try cluster.call(
@@ -178,7 +180,7 @@ import WAL
     #expect(try cluster.ids.map { try cluster.stats($0).ranges } == ranges)
   }
 
-  @Test func `equal events give equal effects`() throws {
+  @Test func `the same events produce the same effects`() throws {
     func run() throws -> UInt32 {
       let cluster = try TestCluster(3, seed: 99)
       let leader = try cluster.awaitLeader()
@@ -193,7 +195,7 @@ import WAL
     #expect(try run() == run())
   }
 
-  @Test func `more requests than the bound are refused at once`() throws {
+  @Test func `requests beyond the pending limit are rejected immediately`() throws {
     let cluster = try TestCluster(3) { $0.limits.requestsPendingMax = 10 }
     let leader = try cluster.awaitLeader()
     cluster.advance(.seconds(1))

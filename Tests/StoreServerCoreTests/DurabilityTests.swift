@@ -20,8 +20,8 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
   configuration.logCatchUpBytesMax = 0
 }
 
-@Suite struct `Members that stop and start` {
-  @Test func `all that was acknowledged is there after a restart of all`() throws {
+@Suite struct `Member restarts` {
+  @Test func `all acknowledged writes survive a restart of all members`() throws {
     let cluster = try TestCluster()
     var random = PRNG(seed: 1)
     let leader = try cluster.awaitLeader()
@@ -41,7 +41,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
   }
 
   @Test(arguments: 0..<12)
-  func `members that lose power at any moment keep what they acknowledged`(seed: Int) throws {
+  func `acknowledged writes survive a power loss at any moment`(seed: Int) throws {
     let cluster = try TestCluster(3, seed: UInt64(seed), smallCheckpoints)
     var random = PRNG(seed: UInt64(seed))
     _ = try cluster.awaitLeader()
@@ -77,7 +77,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     #expect(Set(hashes).count == 1)
   }
 
-  @Test func `a checkpoint lets the log go and a restart begins behind it`() throws {
+  @Test func `a checkpoint releases the log, and a restart continues from it`() throws {
     let cluster = try TestCluster(1, smallCheckpoints)
     let id = try cluster.awaitLeader()
     for number in 0..<300 {
@@ -106,7 +106,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     #expect(Set(files) == named)
   }
 
-  @Test func `a member whose segments lie in files goes on, and serves a snapshot`() throws {
+  @Test func `a member with memory-mapped segments keeps working and serves a snapshot`() throws {
     let cluster = try TestCluster(3, smallCheckpoints)
     let leader = try cluster.awaitLeader()
     let behind = try #require(cluster.ids.first { $0 != leader })
@@ -183,7 +183,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     #expect(try cluster.stats(behind).revision == revision)
   }
 
-  @Test func `a snapshot goes on after the sender is replaced`() throws {
+  @Test func `a snapshot transfer continues after the sender is replaced`() throws {
     let cluster = try TestCluster(3, smallCheckpoints)
     let leader = try cluster.awaitLeader()
     let behind = try #require(cluster.ids.first { $0 != leader })
@@ -205,8 +205,8 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
   }
 }
 
-@Suite struct `Members whose disk fails` {
-  @Test func `a write that fails stops the member, and the others go on`() throws {
+@Suite struct `Disk failures` {
+  @Test func `a failed write stops the member, and the others continue`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     cluster.advance(.seconds(1))
@@ -227,7 +227,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     if cluster.responses[origin]?.end == .ok { #expect(try cluster.value(other, "a") == "1") }
   }
 
-  @Test func `a stalled disk holds up no other member's writes`() throws {
+  @Test func `a stalled disk does not delay writes that the other members can commit`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     cluster.advance(.seconds(1))
@@ -259,7 +259,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     #expect(node.disk.contents == before)
   }
 
-  @Test func `another cluster's is refused`() throws {
+  @Test func `the directory of another cluster is rejected`() throws {
     try expect(.otherCluster(found: 0xC1, expected: 0xC2)) { node in
       var configuration = node.configuration
       configuration.clusterID = 0xC2
@@ -267,7 +267,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     }
   }
 
-  @Test func `another member's is refused`() throws {
+  @Test func `the directory of another member is rejected`() throws {
     try expect(.otherMember(found: NodeID(0x1001), expected: NodeID(0x1002))) { node in
       MemberConfiguration(
         id: NodeID(0x1002), clusterID: 0xC1,
@@ -277,7 +277,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     }
   }
 
-  @Test func `one that lost its log never starts under its old name`() throws {
+  @Test func `a member that lost its log does not start with its old ID`() throws {
     try expect(.log(.missing(directory: "wal"))) { node in
       for name in try node.disk.list("wal") {
         try node.disk.perform([.remove(FilePath("wal/" + name))])
@@ -286,7 +286,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     }
   }
 
-  @Test func `one that lost the file with its name is not taken for a new one`() throws {
+  @Test func `a directory without its identity file is not treated as new`() throws {
     try expect(.identityLost(remains: "wal/0000000000000001.wal")) { node in
       try node.disk.perform([.remove("member")])
       return node.configuration
@@ -300,14 +300,14 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     }
   }
 
-  @Test func `a later version is refused by its number`() throws {
+  @Test func `a newer format version is rejected`() throws {
     try expect(.unknownVersion(file: "member", version: 2)) { node in
       node.disk["member"][8] = 2
       return node.configuration
     }
   }
 
-  @Test func `one that was lost whole never votes under its old name`() throws {
+  @Test func `a member that lost its entire directory never votes with its old ID`() throws {
     let cluster = try TestCluster()
     _ = try cluster.awaitLeader()
     cluster.advance(.seconds(2))
@@ -325,7 +325,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     _ = try cluster.put(leader, "a", "1")
   }
 
-  @Test func `a start that was interrupted begins anew`() throws {
+  @Test func `an interrupted first start is repeated from the beginning`() throws {
     let cluster = try TestCluster(1)
     let configuration = try cluster.node(cluster.ids[0]).configuration
     for count in 0..<25 {

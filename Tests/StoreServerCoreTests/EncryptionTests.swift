@@ -20,7 +20,7 @@ private struct ToyKey: EncryptionKey {
   }
 }
 
-@Suite struct `An encrypted data directory` {
+@Suite struct `Encryption at rest` {
   private static let secret: Bytes = "the secret of a client"
   private static let keys = [nil, ToyKey(name: 1), ToyKey(name: 2)]
 
@@ -53,7 +53,7 @@ private struct ToyKey: EncryptionKey {
   }
 
   @Test(arguments: [(0, 1), (1, 2), (2, 0)])
-  func `comes wholly under the first key, wherever a loss of power interrupts that`(
+  func `a directory is fully re-encrypted with the first key despite power losses`(
     from: Int, to: Int
   ) throws {
     for operations in 0... {
@@ -75,7 +75,7 @@ private struct ToyKey: EncryptionKey {
     }
   }
 
-  @Test func `is left as it is by a member that lacks its key`() throws {
+  @Test func `a member without the key leaves the directory unchanged`() throws {
     let (cluster, node) = try stopped(under: ToyKey(name: 1))
     let before = node.disk.contents
     for key in [nil, ToyKey(name: 2)] {
@@ -87,7 +87,7 @@ private struct ToyKey: EncryptionKey {
     #expect(node.disk.contents == before)
   }
 
-  @Test func `takes a snapshot from members with other keys`() throws {
+  @Test func `a member installs a snapshot from members with other keys`() throws {
     var number = 0
     let cluster = try TestCluster { configuration in
       configuration.encryption = Encryption(current: Self.keys[number])

@@ -8,14 +8,14 @@ import WAL
 
 @testable import StoreServerCore
 
-@Suite struct `Writes that travel to the leader` {
+@Suite struct `Forwarding writes to the leader` {
   private func put(_ key: Bytes, of origin: NodeID, number: UInt64) -> KVCommand {
     KVCommand(
       kind: .put, origin: origin, request: number, identity: nil,
       body: PutRequest(key: key, value: "x").encoded)
   }
 
-  @Test func `a frame that comes twice is taken once`() throws {
+  @Test func `a duplicate forward frame is applied once`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let follower = try #require(cluster.ids.first { $0 != leader })
@@ -31,7 +31,7 @@ import WAL
     #expect(try cluster.stats(leader).revision == before + 1)
   }
 
-  @Test func `nobody forwards in another member's name`() throws {
+  @Test func `a member cannot forward writes on behalf of another member`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let others = cluster.ids.filter { $0 != leader }
@@ -46,7 +46,7 @@ import WAL
     #expect(try cluster.stats(leader).revision == before)
   }
 
-  @Test func `one that a former leader refuses is sent to the next`() throws {
+  @Test func `a write that a former leader rejects is sent to the next leader`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let follower = try #require(cluster.ids.first { $0 != leader })
@@ -61,7 +61,7 @@ import WAL
     #expect(try cluster.stats(follower).proposalsPending == 0)
   }
 
-  @Test func `one whose frame is lost under the same leader ends in a timeout`() throws {
+  @Test func `a write whose frame is lost times out if the leader does not change`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let follower = try #require(cluster.ids.first { $0 != leader })
@@ -75,7 +75,7 @@ import WAL
     #expect(try cluster.value(leader, "lost") == nil)
   }
 
-  @Test func `one that died with its leader is proposed anew, once, by the next`() throws {
+  @Test func `a write lost with its leader is proposed exactly once by the next leader`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let others = cluster.ids.filter { $0 != leader }
@@ -94,7 +94,9 @@ import WAL
     #expect(try cluster.stats(others[0]).revision == before + 8)
   }
 
-  @Test func `a leader that was cut off proposes its writes anew, once, through the next`() throws {
+  @Test func `a partitioned leader resubmits its writes exactly once through the next leader`()
+    throws
+  {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let other = try #require(cluster.ids.first { $0 != leader })
@@ -111,7 +113,7 @@ import WAL
     #expect(try cluster.stats(other).revision == before + 1)
   }
 
-  @Test func `a late refusal of an earlier term repeats nothing`() throws {
+  @Test func `a late rejection from an earlier term does not repeat a write`() throws {
     let instant = Instant(nanoseconds: 1)
     var pending = PendingWrites(firstNumber: 1 << 32)
     let number = pending.add(.system, deadline: instant)
@@ -128,7 +130,7 @@ import WAL
     #expect(refused == command)
   }
 
-  @Test func `what a snapshot may have brought is not proposed anew`() throws {
+  @Test func `a write that a snapshot may contain is not proposed again`() throws {
     var pending = PendingWrites(firstNumber: 7)
     let number = pending.add(.system, deadline: Instant(nanoseconds: 1))
     pending.setSent(put("a", of: NodeID(1), number: number), in: Term(1))
@@ -138,7 +140,7 @@ import WAL
     #expect(pending.contains(number))
   }
 
-  @Test func `an answer to a command of an earlier life finds nobody`() throws {
+  @Test func `a command of a previous process does not complete a current write`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let follower = try #require(cluster.ids.first { $0 != leader })
@@ -154,7 +156,7 @@ import WAL
     #expect(responses.map(\.header?.revision) == [revision])
   }
 
-  @Test func `a snapshot arrives while compactions rewrite what it names`() throws {
+  @Test func `a snapshot transfer succeeds while compactions rewrite its segments`() throws {
     let cluster = try TestCluster(3, smallCheckpoints)
     let leader = try cluster.awaitLeader()
     let behind = try #require(cluster.ids.first { $0 != leader })
@@ -183,7 +185,7 @@ import WAL
     #expect(try cluster.stats(behind).revision == cluster.stats(leader).revision)
   }
 
-  @Test func `the hash of the whole state is one for all members, and leases count`() throws {
+  @Test func `all members have the same state hash, which includes leases`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     func hashes() throws -> Set<UInt32> {

@@ -6,7 +6,7 @@ import Testing
 
 @testable import StoreServerCore
 
-@Suite struct `The JSON gateway's conversions` {
+@Suite struct `JSON gateway conversions` {
   /// A call that a real etcd served through its gateway and through gRPC.
   private struct RecordedCall {
     let route: GatewayRoute
@@ -57,7 +57,7 @@ import Testing
 
   // MARK: - Requests
 
-  @Test func `requests become what Google's library encodes`() throws {
+  @Test func `requests are converted to the same bytes as by Google's library`() throws {
     for call in try recordedCalls() {
       var messages = try call.route.messages(in: call.jsonRequest)
       // Google's library packs the filters of a watch.
@@ -102,7 +102,7 @@ import Testing
     #expect(try failure(many, at: "/v3/watch")?.reason == .tooManyMessages(limit: 10_000))
   }
 
-  @Test func `invalid requests are refused with a reason`() throws {
+  @Test func `invalid requests are rejected with a reason`() throws {
     let cases: [(String, GatewayRequestError.Reason)] = [
       ("{", .unexpectedEnd), (#"{"key":"YQ"#, .unexpectedEnd), ("[]", .expected("an object")),
       (#"{"key":"YQ==",}"#, .expected("a string")), (#"{"key":1}"#, .expected("a string")),
@@ -138,7 +138,7 @@ import Testing
 
   // MARK: - Responses
 
-  @Test func `responses become what etcd's gateway sends`() throws {
+  @Test func `responses are converted to the same JSON as by etcd's gateway`() throws {
     for call in try recordedCalls() {
       let encoder = GatewayResponseEncoder(call.route)
       let expected = call.jsonResponse + (encoder.isStream ? "\n" : "")
@@ -146,7 +146,7 @@ import Testing
     }
   }
 
-  @Test func `a response in parts equals the whole response`() throws {
+  @Test func `a response converted in parts equals the complete response`() throws {
     let pairs = ["a", "b", "c"].map { KeyValue(key: $0, value: $0) }
     for count: Int64 in [0, 3] {
       let parts = [

@@ -61,7 +61,7 @@ import WAL
       incarnation: start, position: DiskPosition(term: Term(start + 1), index: LogIndex(start + 2)))
   }
 
-  @Test func `frames are what they were`() throws {
+  @Test func `peer frames match their golden files`() throws {
     for (name, frame) in Self.frames {
       try expect(frame.encoded(), "frame-1-\(name).bin")
       let file = Self.fixtures.appending(path: "frame-1-\(name).bin")
@@ -69,7 +69,7 @@ import WAL
     }
   }
 
-  @Test func `a checkpoint's manifest is what it was`() throws {
+  @Test func `the checkpoint manifest matches its golden file`() throws {
     let manifest = CheckpointManifest(
       snapshot: SnapshotMetadata(
         last: EntryID(term: Term(2), index: LogIndex(70)),
@@ -82,7 +82,7 @@ import WAL
     #expect(Array(bytes.prefix(12)) == Array("KEELCHK\n".utf8) + [1, 0, 0, 0])
   }
 
-  @Test func `the mark of what is applied is what it was`() throws {
+  @Test func `the applied mark matches its golden file`() throws {
     let mark = AppliedMark(EntryID(term: Term(2), index: LogIndex(70)))
     try expect(mark.encoded, "applied-1.bin")
     let bytes = try Data(contentsOf: Self.fixtures.appending(path: "applied-1.bin"))
@@ -90,7 +90,7 @@ import WAL
     #expect(Array(bytes.prefix(12)) == Array("KEELAPP\n".utf8) + [1, 0, 0, 0])
   }
 
-  @Test func `the file that names the member is what it was`() throws {
+  @Test func `the member identity file matches its golden file`() throws {
     let cluster = try TestCluster(1)
     let bytes = try cluster.node(cluster.ids[0]).disk["member"]
     try expect(Bytes(bytes), "member-1.bin")

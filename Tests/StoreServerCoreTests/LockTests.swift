@@ -40,7 +40,7 @@ import Testing
     return cluster.responses[origin]?.end
   }
 
-  @Test func `are granted in the order of the calls`() throws {
+  @Test func `locks are granted in the order of the calls`() throws {
     let calls = [lock(255, at: leader), lock(2, at: follower), lock(1, at: leader)]
     let first: [LockResponse] = try #require(cluster.responses[calls[0]]).decoded()
     #expect(first.map(\.key) == ["l/ff"])
@@ -51,21 +51,21 @@ import Testing
     #expect(calls.map(end) == [.ok, .ok, .ok])
   }
 
-  @Test func `remove a waiter that cancels, and the next one still waits`() throws {
+  @Test func `a cancelled waiter is removed, and the next one still waits`() throws {
     let calls = [lock(1, at: leader), lock(2, at: follower), lock(255, at: leader)]
     cluster.step(follower, .client(.closed(calls[1])))
     #expect(try keys() == ["l/1", "l/ff"])
     #expect(end(of: calls[2]) == nil)
   }
 
-  @Test func `remove a waiter that cancels before its key is written`() throws {
+  @Test func `a waiter that cancels before its key is written is removed`() throws {
     _ = lock(1, at: leader)
     let waiter = cluster.send(follower, .lock, LockRequest(name: "l", lease: 2))
     cluster.step(follower, .client(.closed(waiter)))
     #expect(try keys() == ["l/1"])
   }
 
-  @Test func `keep a lock that was granted at another member when the first call is cancelled`()
+  @Test func `cancelling a call keeps the lock that a repeated call got at another member`()
     throws
   {
     _ = lock(1, at: leader)
@@ -86,7 +86,9 @@ import Testing
   @Test(arguments: [
     (Method.lock, "mutex: session is expired"), (.campaign, "election: not leader"),
   ])
-  func `are not granted to a waiter whose lease has ended`(method: Method, text: String) throws {
+  func `a lock is not granted to a waiter whose lease has ended`(method: Method, text: String)
+    throws
+  {
     _ = lock(1, at: leader)
     let waiter = cluster.send(follower, method, LockRequest(name: "l", lease: 2))
     cluster.settle()
@@ -95,7 +97,7 @@ import Testing
     #expect(end(of: waiter) == EtcdStatus(code: 2, text: text))
   }
 
-  @Test func `revoke the lease that they granted to a waiter that cancels`() throws {
+  @Test func `the lease granted for a waiter is revoked when it cancels`() throws {
     _ = lock(1, at: leader)
     let waiter = lock(0, at: follower)
     #expect(try keys().count == 2)
@@ -105,7 +107,7 @@ import Testing
     #expect(leases.leases.map(\.id).sorted() == [1, 2, 255])
   }
 
-  @Test func `tell an observer every leader and value`() throws {
+  @Test func `an observer receives every leader and value`() throws {
     let observer = cluster.send(follower, .observe, LeaderRequest(name: "l"))
     cluster.settle()
     let first: CampaignResponse = try cluster.call(
@@ -120,7 +122,7 @@ import Testing
     #expect(seen.map(\.kv?.value) == ["a", "b", "c"])
   }
 
-  @Test func `need the caller's permission`() throws {
+  @Test func `locks require the caller's permission`() throws {
     let cluster = try TestCluster.withUsers()
     let app = ClientIdentity.token("app")
     #expect(cluster.status(.lock, LockRequest(name: "app/l"), as: app) == .ok)

@@ -7,7 +7,7 @@ import Testing
 
 @testable import StoreServerCore
 
-@Suite struct `Changes of members` {
+@Suite struct `Membership changes` {
   private let url = "http://127.0.0.1:9000"
 
   /// Returns three members that have published their attributes, with one key.
@@ -21,7 +21,7 @@ import Testing
     return (cluster, leader, cluster.ids.filter { $0 != leader })
   }
 
-  @Test func `wait until every member knows their format`() throws {
+  @Test func `a membership change is rejected until every member supports its format`() throws {
     let old = NodeID(0x1003)
     let (cluster, leader, _) = try running { if $0.id == old { $0.format = 1 } }
     let request = MemberAddRequest(peerURLs: [url], isLearner: true)
@@ -33,7 +33,7 @@ import Testing
     #expect(cluster.finalStatus(old, .memberAdd, request) == .ok)
   }
 
-  @Test func `replace a member whose disk is lost, and its successor votes`() throws {
+  @Test func `a member that lost its disk is replaced, and its replacement votes`() throws {
     let (cluster, leader, followers) = try running()
     try cluster.kill(followers[0])
     #expect(
@@ -48,7 +48,7 @@ import Testing
     #expect(try cluster.value(successor, "a") == "1")
   }
 
-  @Test func `never cost the quorum by a member that does not come`() throws {
+  @Test func `adding a member that never starts does not lose the quorum`() throws {
     let cluster = try TestCluster(1)
     let leader = try cluster.awaitLeader()
     #expect(cluster.finalStatus(leader, .memberAdd, MemberAddRequest(peerURLs: [url])) == .ok)
@@ -56,7 +56,7 @@ import Testing
     #expect(try cluster.put(leader, "a", "1").header?.revision == 2)
   }
 
-  @Test func `are refused where the rest would be no majority`() throws {
+  @Test func `a removal is rejected if the remaining members would have no quorum`() throws {
     let (cluster, leader, followers) = try running()
     try cluster.kill(followers[0])
     cluster.advance(.seconds(2))
@@ -68,7 +68,7 @@ import Testing
       cluster.finalStatus(leader, .memberRemove, MemberRemoveRequest(id: 1)) == .memberNotFound)
   }
 
-  @Test func `promote a learner only once it has caught up`() throws {
+  @Test func `a learner is promoted only once it has caught up`() throws {
     let (cluster, leader, _) = try running()
     let added: MemberAddResponse = try cluster.call(
       leader, .memberAdd, MemberAddRequest(peerURLs: [url], isLearner: true))
@@ -82,7 +82,7 @@ import Testing
     #expect(cluster.finalStatus(leader, .memberPromote, promotion) == .memberNotLearner)
   }
 
-  @Test func `remove a leader, which hands over and stops`() throws {
+  @Test func `a removed leader transfers leadership and stops`() throws {
     let (cluster, leader, followers) = try running()
     #expect(
       cluster.finalStatus(leader, .memberRemove, MemberRemoveRequest(id: leader.value)) == .ok)
@@ -90,7 +90,9 @@ import Testing
     #expect(try cluster.value(followers[0], "a") == "1")
   }
 
-  @Test func `make the last survivor a cluster of one, with all of its log`() throws {
+  @Test func `force-new-cluster makes the last survivor a single-member cluster with its log`()
+    throws
+  {
     let (cluster, leader, followers) = try running()
     let revision = try cluster.stats(leader).revision
     for id in cluster.ids { try cluster.kill(id) }
@@ -104,7 +106,7 @@ import Testing
     #expect(response.header?.revision == revision + StoreMember.skippedRevisions)
   }
 
-  @Test func `are asked for by a follower whose disk is an older copy`() throws {
+  @Test func `a follower with a rolled-back disk requests its replacement`() throws {
     let (cluster, leader, followers) = try running()
     // A second cluster with the same seed provides a copy of this cluster's current disks.
     let older = try running().cluster.node(followers[0]).disk
@@ -121,7 +123,7 @@ import Testing
     #expect(had > has)
   }
 
-  @Test func `are brought about by such a follower although all its peers have restarted`() throws {
+  @Test func `a rolled-back follower is replaced even if all its peers have restarted`() throws {
     let (cluster, leader, followers) = try running()
     let (id, node) = (followers[0], try cluster.node(followers[0]))
     let older = try running().cluster.node(id).disk

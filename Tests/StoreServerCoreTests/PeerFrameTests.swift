@@ -6,7 +6,7 @@ import WAL
 
 @testable import StoreServerCore
 
-@Suite struct `Frames between members` {
+@Suite struct `Peer frames` {
   private let frames: [PeerFrame] = [
     .raft(
       Message(
@@ -31,17 +31,17 @@ import WAL
     .hashResponse(HashPoint(index: LogIndex(17), revision: 18, compactRevision: 19), 20),
   ]
 
-  @Test func `are read back as they were written`() throws {
+  @Test func `frames survive encoding and decoding`() throws {
     for frame in frames { #expect(try PeerFrame(decoding: frame.encoded()) == frame) }
   }
 
-  @Test func `of another version or kind are refused by number`() {
+  @Test func `a frame with an unknown version or kind is rejected`() {
     #expect(throws: PeerFrameError.unknownVersion(2)) { try PeerFrame(decoding: Bytes([2, 1])) }
     #expect(throws: PeerFrameError.unknownKind(99)) { try PeerFrame(decoding: Bytes([1, 99])) }
     #expect(throws: PeerFrameError.malformed) { try PeerFrame(decoding: Bytes()) }
   }
 
-  @Test func `that were damaged trap nobody`() throws {
+  @Test func `corrupt frames do not crash a member`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     _ = try cluster.put(leader, "a", "1")
@@ -68,8 +68,8 @@ import WAL
   }
 }
 
-@Suite struct `Manifests of checkpoints` {
-  @Test func `are read back, and damage anywhere is noticed`() throws {
+@Suite struct `Checkpoint manifests` {
+  @Test func `a manifest survives encoding and decoding, and any corruption is detected`() throws {
     let manifest = CheckpointManifest(
       snapshot: SnapshotMetadata(
         last: EntryID(term: Term(2), index: LogIndex(70)),

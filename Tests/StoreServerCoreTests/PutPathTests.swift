@@ -6,7 +6,7 @@ import Testing
 @testable import StoreServerCore
 
 /// Checks that the leader does not copy the bytes of a put unnecessarily.
-@Suite struct `A put at its leader` {
+@Suite struct `A put on the leader` {
   private struct Chunk: Hashable {
     let address: UInt
     let count: Int
@@ -17,7 +17,7 @@ import Testing
     }
   }
 
-  @Test func `is encoded once for all followers`() throws {
+  @Test func `a put is encoded once for all followers`() throws {
     let cluster = try TestCluster(5)
     let leader = try cluster.awaitLeader()
     var entries: [Chunk] = []
@@ -32,7 +32,7 @@ import Testing
     #expect(Set(entries).count == 1)
   }
 
-  @Test func `has its long value once for the log's file and all followers`() throws {
+  @Test func `a large value is shared by the log write and all followers`() throws {
     let cluster = try TestCluster(3)
     let leader = try cluster.awaitLeader()
     let value = Bytes([UInt8](repeating: 7, count: 100_000))
@@ -57,7 +57,7 @@ import Testing
 }
 
 @Suite struct `A leader with a slow disk` {
-  @Test func `holds a put back for two milliseconds, not until its next tick`() throws {
+  @Test func `a put is delayed by two milliseconds, not until the next tick`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     cluster.advance(.seconds(1))

@@ -8,7 +8,7 @@ import WAL
 
 @testable import StoreServerCore
 
-@Suite struct `Ranges longer than a turn` {
+@Suite struct `Ranges that take several steps` {
   private func filled(
     keys: Int = 3000, _ change: (inout MemberLimits) -> Void = { _ in }
   ) throws -> (cluster: TestCluster, id: NodeID) {
@@ -33,7 +33,9 @@ import WAL
     RangeRequest(key: "k", rangeEnd: "l", limit: limit)
   }
 
-  @Test func `are whole, in order, and of one revision, whatever is written meanwhile`() throws {
+  @Test func `a long range is complete, ordered and at one revision despite concurrent writes`()
+    throws
+  {
     let (cluster, id) = try filled(keys: 20_000)
     let revision = try cluster.stats(id).revision
     let origin = cluster.send(id, .range, everything())
@@ -58,7 +60,7 @@ import WAL
     #expect(response.kvs.map(\.value) == (0..<20_000).map { Bytes("v\($0)") })
   }
 
-  @Test func `give way to others between their turns`() throws {
+  @Test func `long ranges yield to other requests between steps`() throws {
     let (cluster, id) = try filled(keys: 20_000)
     let long = (0..<6).map { _ in cluster.send(id, .range, everything()) }
     let short = cluster.send(id, .range, RangeRequest(key: "k10007"))
@@ -71,7 +73,7 @@ import WAL
     }
   }
 
-  @Test func `are written no faster than their client takes them`() throws {
+  @Test func `a long response is written no faster than its client reads it`() throws {
     let (cluster, id) = try filled()
     let origin = cluster.send(id, .range, everything())
     while cluster.responses[origin] == nil { cluster.step(id, .resume) }
@@ -84,7 +86,7 @@ import WAL
     #expect(try cluster.responses[origin]?.decoded(RangeResponse.self).first?.kvs.count == 3000)
   }
 
-  @Test func `count towards too many requests while they wait`() throws {
+  @Test func `waiting ranges count toward the limit on pending requests`() throws {
     let (cluster, id) = try filled { $0.requestsPendingMax = 120 }
     var origins: [RequestOrigin] = []
     for _ in 0..<200 { origins.append(cluster.send(id, .range, everything())) }
@@ -94,7 +96,7 @@ import WAL
     #expect(ends.prefix(120).allSatisfy { $0 == .ok })
   }
 
-  @Test func `that are sorted or filtered take turns too`() throws {
+  @Test func `sorted or filtered ranges are also read in steps`() throws {
     let (cluster, id) = try filled(keys: 20_000)
     var (last, recent) = (everything(limit: 1), everything())
     (last.sortOrder, last.sortTarget) = (.descend, .value)
@@ -108,7 +110,7 @@ import WAL
     #expect(found.map { $0.kvs.map(\.value) } == [["v9999"], ["v19999"]])
   }
 
-  @Test func `let a page pass, however many of them wait`() throws {
+  @Test func `a page is served however many long ranges are waiting`() throws {
     let (cluster, id) = try filled()
     let long = (0..<8).map { _ in cluster.send(id, .range, everything()) }
     var page = everything(limit: 500)
@@ -118,7 +120,7 @@ import WAL
     #expect(long.allSatisfy { cluster.responses[$0]?.end == nil })
   }
 
-  @Test func `are deleted in turns, and nobody sees a part of that`() throws {
+  @Test func `a large range is deleted in steps, and no client sees a partial deletion`() throws {
     let (cluster, id) = try filled { $0.deletedKeysPerStep = 100 }
     let revision = try cluster.stats(id).revision
     let deletion = cluster.send(id, .deleteRange, DeleteRangeRequest(key: "k", rangeEnd: "l"))
@@ -136,7 +138,7 @@ import WAL
       try cluster.responses[watch]?.decoded(WatchResponse.self).map(\.events.count) == [0, 3000])
   }
 
-  @Test func `are hashed in turns, as they were at the start`() throws {
+  @Test func `a hash is computed in steps, over the state at its start`() throws {
     let (cluster, id) = try filled(keys: 20_000)
     let expected: HashKVResponse = try cluster.call(id, .hashKV, HashKVRequest())
     let origin = cluster.send(id, .hashKV, HashKVRequest())
@@ -145,7 +147,7 @@ import WAL
     #expect(try cluster.responses[origin]?.decoded() == [expected])
   }
 
-  @Test func `end where their client is gone`() throws {
+  @Test func `a long range ends when its client disconnects`() throws {
     let (cluster, id) = try filled(keys: 20_000)
     let origins = (0..<6).map { _ in cluster.send(id, .range, everything(limit: 19_900)) }
     cluster.step(id, clients: [.closed(origins[1]), .closed(origins[5])])

@@ -6,7 +6,7 @@ import Testing
 
 @testable import StoreServerCore
 
-@Suite struct `A member that is new or slow` {
+@Suite struct `New and slow members` {
   private let cluster: TestCluster
 
   init() throws { cluster = try TestCluster() }
@@ -24,7 +24,7 @@ import Testing
     }
   }
 
-  @Test func `serves no data before it has caught up once, even after a restart`() throws {
+  @Test func `a member serves no data before its first catch-up, even after a restart`() throws {
     let late = cluster.ids[2]
     cluster.partitioned = [late]
     _ = try cluster.put(try cluster.awaitLeader(), "secret", "before")
@@ -39,7 +39,7 @@ import Testing
     }
   }
 
-  @Test func `reports no progress before the start of a watch`() throws {
+  @Test func `a watch reports no progress before its start revision`() throws {
     let cluster = try TestCluster(1) { $0.limits.watchProgressPeriod = .milliseconds(200) }
     let id = try cluster.awaitLeader()
     let request = WatchCreateRequest(key: "a", startRevision: 4, progressNotify: true)
@@ -55,7 +55,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func `is the only one that is not ready while its disk hangs`(isLeader: Bool) throws {
+  func `only the member whose disk hangs is not ready`(isLeader: Bool) throws {
     let leader = try cluster.awaitLeader()
     cluster.advance(.seconds(1))
     let hung = try #require(cluster.ids.first { ($0 == leader) == isLeader })
@@ -71,7 +71,7 @@ import Testing
     #expect(try stalls() == [nil, nil, nil] && cluster.value(hung, "a") == "2")
   }
 
-  @Test func `is not ready as a leader whose only follower cannot write`() throws {
+  @Test func `a leader is not ready if its only follower cannot write`() throws {
     let leader = try cluster.awaitLeader()
     let followers = cluster.ids.filter { $0 != leader }
     try cluster.node(followers[0]).isDiskStalled = true
@@ -81,7 +81,7 @@ import Testing
     #expect(try cluster.stats(leader).stall == .commit)
   }
 
-  @Test func `keeps its leadership if all disks are slow`() throws {
+  @Test func `a leader keeps its leadership if all disks are slow`() throws {
     let leader = try cluster.awaitLeader()
     let term = try cluster.stats(leader).term
     writeOnSlowDisks(period: .milliseconds(2_900), count: 10, at: leader)
@@ -89,7 +89,7 @@ import Testing
   }
 
   @Test(arguments: [1_200, 3_000])
-  func `expires a lease on a slow disk`(milliseconds: Int) throws {
+  func `a lease expires even on slow disks`(milliseconds: Int) throws {
     let id = try cluster.awaitLeader()
     let _: LeaseGrantResponse = try cluster.call(id, .leaseGrant, LeaseGrantRequest(ttl: 3, id: 7))
     _ = try cluster.put(id, "leased", "x", lease: 7)
@@ -97,7 +97,7 @@ import Testing
     #expect(try cluster.value(id, "leased") == nil)
   }
 
-  @Test func `is sent no large entry again while it has not responded`() throws {
+  @Test func `a large entry is not resent to a member that has not responded`() throws {
     let leader = try cluster.awaitLeader()
     let slow = try #require(cluster.ids.first { $0 != leader })
     try cluster.kill(slow)

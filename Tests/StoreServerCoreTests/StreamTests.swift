@@ -8,7 +8,7 @@ import WAL
 
 @testable import StoreServerCore
 
-@Suite struct `Streams of clients` {
+@Suite struct `Client streams` {
   private func create(
     _ key: Bytes, _ change: (inout WatchCreateRequest) -> Void = { _ in }
   ) -> WatchRequest {
@@ -23,7 +23,8 @@ import WAL
       \.events)
   }
 
-  @Test func `a watch at a follower sees what others write, created first`() throws {
+  @Test func `a watch on a follower gets its creation response, then other members' writes`() throws
+  {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let follower = try #require(cluster.ids.first { $0 != leader })
@@ -38,7 +39,7 @@ import WAL
     #expect(responses.last?.header?.memberID == follower.value)
   }
 
-  @Test func `a congested watch is told later what it missed, and a closed one nothing`() throws {
+  @Test func `a congested watch gets its events later, and a closed watch gets none`() throws {
     let cluster = try TestCluster(1)
     let id = try cluster.awaitLeader()
     let slow = cluster.send(id, .watch, create("a"))
@@ -54,7 +55,7 @@ import WAL
     #expect(try cluster.stats(id).watchStreams == 1)
   }
 
-  @Test func `a stream that closes with much to hear leaves no work behind`() throws {
+  @Test func `a stream that closes with many pending events leaves no backlog`() throws {
     let cluster = try TestCluster(1) { $0.limits.watchBytesPerStep = 256 }
     let id = try cluster.awaitLeader()
     let origin = cluster.send(id, .watch, create("a") { $0.rangeEnd = "b" })
@@ -75,7 +76,7 @@ import WAL
     #expect(try events(cluster, origin).count < 200)
   }
 
-  @Test func `a lease is renewed through any member and answered with its TTL`() throws {
+  @Test func `a lease can be renewed through any member, which returns its TTL`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let follower = try #require(cluster.ids.first { $0 != leader })
@@ -103,8 +104,7 @@ import WAL
     #expect(left.keys == ["leased"])
   }
 
-  @Test func `a keep-alive that is closed before its first message ends, and a watch stays`() throws
-  {
+  @Test func `a half-close before the first message ends a keep-alive but not a watch`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let (keepAlive, watch) = (cluster.newOrigin(), cluster.newOrigin())
@@ -114,7 +114,7 @@ import WAL
     #expect(cluster.responses[watch]?.end == nil)
   }
 
-  @Test func `a lease ends after its time and not before, also over a change of leader`() throws {
+  @Test func `a lease expires after its TTL and not before, also across a leader change`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let _: LeaseGrantResponse = try cluster.call(
@@ -142,7 +142,7 @@ import WAL
     #expect(try cluster.value(leader, "leased") == nil)
   }
 
-  @Test func `an unknown lease is renewed to nothing, and a short TTL is raised`() throws {
+  @Test func `renewing an unknown lease returns a zero TTL, and a short TTL is raised`() throws {
     let cluster = try TestCluster(1)
     let id = try cluster.awaitLeader()
     let stream = cluster.send(id, .leaseKeepAlive, LeaseKeepAliveRequest(id: 4711))
@@ -156,8 +156,7 @@ import WAL
 }
 
 @Suite struct `Limits of the store` {
-  @Test func `over its quota the store refuses puts, raises NOSPACE and lets deletes pass`() throws
-  {
+  @Test func `over its quota the store rejects puts, raises NOSPACE and allows deletes`() throws {
     let cluster = try TestCluster(3) { configuration in
       configuration.limits.quotaBytes = 300 << 10
       configuration.keySpace = KeySpaceConfiguration(segmentBytes: 32 << 10)
@@ -195,7 +194,7 @@ import WAL
   }
 }
 
-@Suite struct `Certificate roles at the start` {
+@Suite struct `Initial certificate roles` {
   private let document: Bytes = """
     {"roles":[{"name":"node","permissions":[
     {"key":"/nodes/{cn}/","prefix":true,"access":"readwrite"}]}]}
@@ -203,7 +202,7 @@ import WAL
   private let root = ClientIdentity(commonName: "admin", organizations: ["root"])
   private let node = ClientIdentity(commonName: "n1", organizations: ["node"])
 
-  @Test func `nobody is served before the roles are in force`() throws {
+  @Test func `no request is served before the roles are applied`() throws {
     let cluster = try TestCluster(3) { $0.certificateRoles = document }
     #expect(throws: EtcdStatus.noLeader) {
       let _: RangeResponse = try cluster.call(
@@ -226,7 +225,7 @@ import WAL
     #expect(roles.revision == 1)
   }
 
-  @Test func `any member that was given them brings them in`() throws {
+  @Test func `any member that is configured with the roles proposes them`() throws {
     for position in 0..<3 {
       let cluster = try TestCluster(3) { configuration in
         if configuration.id == NodeID(0x1001 + UInt64(position)) {

@@ -7,7 +7,7 @@ import Testing
 
 @testable import StoreServer
 
-@Suite struct `The file of what is applied` {
+@Suite struct `The applied mark file` {
   private let directory = "/tmp/keelson-mark-\(Machine.processID)-\(Machine.randomWord())"
   private let mark = AppliedMark(EntryID(term: Term(2), index: LogIndex(9)))
   private let later = AppliedMark(EntryID(term: Term(2), index: LogIndex(10)))
@@ -30,7 +30,7 @@ import Testing
     }
   }
 
-  @Test func `tells behind a kill what was marked last`() throws {
+  @Test func `the last mark survives a kill`() throws {
     try inDirectory {
       let killed = try open()
       killed.write(mark)
@@ -42,7 +42,7 @@ import Testing
     }
   }
 
-  @Test func `lies in the data directory while no process runs`() throws {
+  @Test func `a clean shutdown moves the mark to the data directory`() throws {
     try inDirectory {
       let stopped = try open()
       stopped.write(mark)
@@ -54,7 +54,7 @@ import Testing
     }
   }
 
-  @Test func `of an earlier member in the same place means nothing`() throws {
+  @Test func `the mark of an earlier member in the same directory is ignored`() throws {
     try inDirectory {
       try open().write(mark)
       try Files.replace(directory + "/member", with: "another")

@@ -5,7 +5,7 @@ import StoreServer
 import StoreServerCore
 import Testing
 
-@Suite struct `Calls of clients` {
+@Suite struct `The call table` {
   private static let first = RequestOrigin(connection: 7, stream: 1)
   private static let second = RequestOrigin(connection: 7, stream: 3)
 
@@ -40,7 +40,7 @@ import Testing
     #expect(second?.code == 13)
   }
 
-  @Test func `the core hears nothing of a call that it has ended`() throws {
+  @Test func `the core gets no events for a call that it has ended`() throws {
     var table = CallTable()
     table.opened(Self.first, .range, identity: nil)
     #expect(table.ended(Self.first) == .range)
@@ -50,7 +50,7 @@ import Testing
     #expect(table.callCount == 0)
   }
 
-  @Test func `a call that a client gives up is closed once`() {
+  @Test func `a call that the client cancels is closed once`() {
     var table = CallTable()
     table.opened(Self.first, .watch, identity: nil)
     #expect(table.closed(Self.first) == .watch)
@@ -58,7 +58,7 @@ import Testing
     #expect(table.callCount == 0)
   }
 
-  @Test func `streams are told from calls that end by themselves`() {
+  @Test func `only long-lived calls are listed as open streams`() {
     var table = CallTable()
     table.opened(Self.second, .leaseKeepAlive, identity: nil)
     table.opened(RequestOrigin(connection: 7, stream: 5), .put, identity: nil)
@@ -66,7 +66,7 @@ import Testing
     #expect(table.openStreams == [Self.first, Self.second])
   }
 
-  @Test func `two calls on one stream are a programmer's error`() async {
+  @Test func `two calls on one stream trap`() async {
     await #expect(processExitsWith: .failure) {
       var table = CallTable()
       table.opened(RequestOrigin(connection: 1, stream: 1), .put, identity: nil)

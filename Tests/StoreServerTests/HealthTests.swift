@@ -27,13 +27,13 @@ import Testing
       "[+]serializable_read ok\n[+]linearizable_read ok\nok\n"
     ),
   ])
-  func `a healthy member answers as etcd does`(target: String, body: String) {
+  func `a healthy member responds as etcd does`(target: String, body: String) {
     #expect(Self.respond(target)?.status == 200)
     #expect(Self.respond(target)?.body == body)
   }
 
   @Test(arguments: ["/", "/healthz", "/readyz/nothing", "/livez/linearizable_read", "/health/x"])
-  func `other paths are none of it`(target: String) {
+  func `other paths are not health endpoints`(target: String) {
     #expect(Self.respond(target) == nil)
   }
 
@@ -51,7 +51,7 @@ import Testing
         == "[-]data_corruption failed: alarm activated: CORRUPT\n\n")
   }
 
-  @Test func `no leader fails what needs one`() {
+  @Test func `without a leader, the checks that need one fail`() {
     var inputs = Self.healthy
     inputs.hasLeader = false
     inputs.linearizable = .noLeader
@@ -63,7 +63,7 @@ import Testing
     #expect(Self.respond("/readyz", inputs)?.status == 503)
   }
 
-  @Test func `each question asks for the reads that it needs`() {
+  @Test func `each health request performs the reads that it needs`() {
     #expect(HealthRequest(path: "/health", query: "")?.reads == [.linearizable])
     #expect(HealthRequest(path: "/health", query: "serializable=true")?.reads == [.serializable])
     #expect(HealthRequest(path: "/livez", query: "")?.reads == [.serializable])
@@ -72,10 +72,10 @@ import Testing
   }
 }
 
-@Suite struct `Paths of calls` {
+@Suite struct `gRPC method routing` {
   private let table = MethodTable()
 
-  @Test func `etcd's paths lead to the core`() {
+  @Test func `etcd's paths are routed to the core`() {
     #expect(table["/etcdserverpb.KV/Txn"] == .core(.transaction))
     #expect(table["/grpc.health.v1.Health/Check"] == .healthCheck)
   }

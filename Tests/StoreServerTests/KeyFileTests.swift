@@ -4,7 +4,7 @@ import Testing
 
 @testable import StoreServer
 
-@Suite struct `A file of keys` {
+@Suite struct `The encryption key file` {
   private static let secret = Bytes(Array(1...32))
   private static let line = Base64.encode(secret)
 
@@ -12,7 +12,7 @@ import Testing
     try KeyFile.encryption(in: content).current
   }
 
-  @Test func `names the same key however it was saved`() throws {
+  @Test func `a key is read the same in every supported encoding`() throws {
     let utf16: [UInt8] =
       [0xFF, 0xFE] + Array((Self.line + "\r\n").utf8).flatMap { [$0, UInt8(0)] }
     let forms = [
@@ -24,15 +24,14 @@ import Testing
     #expect(try current(Bytes("none\n\(Self.line)")) == nil)
   }
 
-  @Test func `is refused by the line that is no key`() {
+  @Test func `an invalid file is rejected with the number of the bad line`() {
     #expect(throws: KeyFile.Failure.empty) { try current("# nothing\n") }
     #expect(throws: KeyFile.Failure.notAKey(line: 2)) {
       try current(Bytes("\(Self.line)\r\n\(Self.line.dropFirst(4))"))
     }
   }
 
-  @Test func `gives keys that open only what they have sealed, unchanged and in its place`() throws
-  {
+  @Test func `a key decrypts only its own unmodified ciphertext with the same context`() throws {
     let key = try #require(try current(Bytes(Self.line)))
     let other = try #require(try current(Bytes(Hex.encode(Bytes(Array(2...33))))))
     for plain: Bytes in ["", "a value"] {
@@ -51,7 +50,7 @@ import Testing
   }
 
   /// Generated with Python's `cryptography`: `AESGCM(hmac(secret, salt)).encrypt(bytes(12), ...)`.
-  @Test func `gives keys that open what another library has sealed`() throws {
+  @Test func `a key decrypts the ciphertext of another library`() throws {
     let sealed = try #require(
       Hex.decode("6465666768696a6b6c6d6e6f70717273575e37a46017565f3647c94be7d38d662e3811ffaf2ac6"))
     #expect(try current(Bytes(Self.line))?.open(sealed, context: "here") == "a value")

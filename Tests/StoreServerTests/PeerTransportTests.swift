@@ -7,7 +7,7 @@ import StoreServerCore
 import Synchronization
 import Testing
 
-@Suite struct `Members that talk` {
+@Suite struct `The peer transport` {
   /// One member's transport, and the events that it received.
   private final class TestPeer: PeerTransportDelegate {
     let loop: EventLoop
@@ -105,7 +105,7 @@ import Testing
     #expect(isTrue, expectation)
   }
 
-  @Test func `exchange frames in order, and notice the other's end and return`() throws {
+  @Test func `peers exchange frames in order, and detect a disconnect and a reconnect`() throws {
     let cluster = try Cluster()
     let loop = try EventLoop()
     let (idA, idB) = (try cluster.id("a"), try cluster.id("b"))
@@ -134,7 +134,7 @@ import Testing
     third.close()
   }
 
-  @Test func `keep an answer until their own connection stands, and send it behind their greeting`()
+  @Test func `a response is buffered until the connection is up, and sent after the greeting`()
     throws
   {
     let cluster = try Cluster()
@@ -155,7 +155,7 @@ import Testing
     for end in [first, dialling, listening] { end.close() }
   }
 
-  @Test func `refuse a member of another cluster and say so on both sides`() throws {
+  @Test func `a member of another cluster is rejected, and both sides log it`() throws {
     let cluster = try Cluster()
     let loop = try EventLoop()
     let first = try TestPeer("a", of: cluster, loop: loop)
@@ -170,7 +170,7 @@ import Testing
     foreignMember.close()
   }
 
-  @Test func `survive received invalid data on the peer port`() throws {
+  @Test func `the transport survives invalid data on the peer port`() throws {
     let cluster = try Cluster()
     let loop = try EventLoop()
     let first = try TestPeer("a", of: cluster, loop: loop)
@@ -213,7 +213,7 @@ import Testing
     func closed(_ connection: TCPConnection, because reason: TCPCloseReason) {}
   }
 
-  @Test func `verify each other where TLS is on`() throws {
+  @Test func `peers verify each other if TLS is enabled`() throws {
     let directory = "/tmp/keelson-test-\(String(Machine.randomWord(), radix: 16))"
     try Files.makeDirectory(directory)
     defer { do { try Files.removeTree(directory) } catch { Issue.record(error) } }

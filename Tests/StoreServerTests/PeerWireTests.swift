@@ -2,7 +2,7 @@ import Base
 import StoreServer
 import Testing
 
-@Suite struct `Frames between members` {
+@Suite struct `Peer wire framing` {
   private static func encode(_ payloads: [Bytes]) -> Bytes {
     var buffer = ByteBuffer()
     for payload in payloads { PeerWire.write(payload, into: &buffer) }
@@ -16,7 +16,7 @@ import Testing
     #expect(frame.count == 40)
   }
 
-  @Test func `frames come out whole however the stream is cut`() throws {
+  @Test func `frames are reassembled however the stream is split`() throws {
     var random = PRNG(seed: 11)
     for _ in 0..<200 {
       let payloads = (0..<random.below(6)).map { _ in
@@ -36,7 +36,7 @@ import Testing
     }
   }
 
-  @Test func `a changed bit is found`() {
+  @Test func `a flipped bit is detected`() {
     let payload = Bytes("replicate me")
     let frame = Self.encode([payload]).array
     for bit in 32..<frame.count * 8 {
@@ -51,7 +51,7 @@ import Testing
     }
   }
 
-  @Test func `a length beyond the bound is refused at once`() {
+  @Test func `a length above the limit is rejected immediately`() {
     var buffer = ByteBuffer()
     buffer.write(littleEndian: UInt32(PeerWire.payloadBytesMax + 1))
     buffer.write(littleEndian: UInt32(0))
@@ -79,17 +79,17 @@ import Testing
   }
 }
 
-@Suite struct `The first words between members` {
+@Suite struct `The peer handshake` {
   private static let hello = PeerHello(cluster: 0x1122, from: NodeID(1), to: NodeID(2))
 
-  @Test func `have a fixed form`() throws {
+  @Test func `the hello has a fixed encoding`() throws {
     let hex = "4b45454c50454552" + "0100" + "0000" + "2211000000000000"
     #expect(
       Hex.encode(Self.hello.encoded) == hex + "0100000000000000" + "0200000000000000")
     #expect(try PeerHello(decoding: Self.hello.encoded) == Self.hello)
   }
 
-  @Test func `the acceptor says why it refuses`() {
+  @Test func `the acceptor gives the reason for a rejection`() {
     func verdict(by local: UInt64, cluster: UInt64, members: [UInt64]) -> PeerHello.Verdict {
       Self.hello.evaluate(by: NodeID(local), of: cluster, members: members.map(NodeID.init))
     }
@@ -99,7 +99,7 @@ import Testing
     #expect(verdict(by: 2, cluster: 0x1122, members: [2, 3]) == .unknownMember)
   }
 
-  @Test func `damage is refused, never trapped on`() {
+  @Test func `a corrupt hello is rejected without a crash`() {
     var random = PRNG(seed: 13)
     let good = Self.hello.encoded.array
     for _ in 0..<2_000 {

@@ -13,7 +13,7 @@ import Testing
   }
 
   /// The IDs that etcd 3.4.23 logs when it is started without flags.
-  @Test func `without flags it is etcd's default member`() throws {
+  @Test func `without flags, the member has etcd's defaults`() throws {
     let configuration = try Self.configure("")
     #expect(configuration.dataDirectory == "default.etcd")
     #expect(configuration.local.id == NodeID(0x8e9e_05c5_2164_694d))
@@ -26,7 +26,7 @@ import Testing
   }
 
   /// Logged by etcd 3.4.23 for these flags.
-  @Test func `ids follow from sorted peer URLs and the token as in etcd`() throws {
+  @Test func `IDs are derived from the sorted peer URLs and the token, as in etcd`() throws {
     let configuration = try Self.configure(
       "--name n1 --initial-cluster-token tok --initial-cluster n1=http://127.0.0.1:41380,"
         + "n2=http://127.0.0.1:41381,n3=http://127.0.0.1:41382,n1=http://localhost:41383 "
@@ -41,7 +41,7 @@ import Testing
     #expect(configuration.cluster.id == 0x1cee_1243_f519_8145)
   }
 
-  @Test func `the environment sets what the line does not`() throws {
+  @Test func `environment variables set the flags that the command line omits`() throws {
     let environment = [
       "ETCD_NAME": "x", "ETCD_DATA_DIR": "/d", "ETCD_HEARTBEAT_INTERVAL": "10",
       "ETCD_ELECTION_TIMEOUT": "60",
@@ -53,14 +53,14 @@ import Testing
     #expect(configuration.cluster.members.map(\.name) == ["x"])
   }
 
-  @Test func `quotas are etcd's: zero is the default and below zero is none`() throws {
+  @Test func `as in etcd, a zero quota is the default and a negative quota is unlimited`() throws {
     #expect(try Self.configure("--quota-backend-bytes -1").quotaBytes == nil)
     #expect(try Self.configure("--quota-backend-bytes 17").quotaBytes == 17)
   }
 
   /// From etcd's configuration guide, "auto compaction": it is off by default; a bare number is
   /// hours in periodic mode and revisions in revision mode; zero is off.
-  @Test func `history is kept as etcd's auto compaction flags say`() throws {
+  @Test func `the auto compaction flags are interpreted as in etcd`() throws {
     #expect(try Self.configure("").autoCompaction == .off)
     let retentions: [(String, AutoCompactionPolicy)] = [
       ("--auto-compaction-retention 0", .off),
@@ -114,7 +114,7 @@ import Testing
       "error parsing CompactionRetention: \"5m\" is not a valid number of revisions"
     ),
   ])
-  func `a retention that is none is refused in etcd's words`(
+  func `an invalid retention is rejected with etcd's message`(
     mode: String, retention: String, message: String
   ) throws {
     let values = try StoreConfiguration.flags.parse(
@@ -175,12 +175,12 @@ import Testing
   ]
 
   @Test(arguments: invalidConfigurations)
-  func `what does not go together is refused`(line: String, error: ConfigurationError) {
+  func `conflicting flags are rejected`(line: String, error: ConfigurationError) {
     #expect(throws: error) { try Self.configure(line) }
     #expect(!error.description.isEmpty)
   }
 
-  @Test func `TLS files count where a URL is secure`() throws {
+  @Test func `TLS files are used only if a URL is secure`() throws {
     let files = "--cert-file c --key-file k --trusted-ca-file ca"
     #expect(try Self.configure("--cert-file c --key-file k").clientTLS == nil)
     #expect(throws: ConfigurationError.self) { try Self.configure(files) }

@@ -1,7 +1,7 @@
 import Testing
 
 /// Tests each rule with a deliberate violation and with correct code, to show that it can fail.
-@Suite struct `Rules catch what they are for` {
+@Suite struct `Source rules detect violations` {
   let table = [
     TargetRow(name: "Raft", isPure: true, imports: ["Base"]),
     TargetRow(name: "Linux", isPure: false, imports: ["Base", "CLinux"]),
@@ -35,22 +35,22 @@ import Testing
       ])
   }
 
-  @Test func `an import that the row lacks`() {
+  @Test func `an import that is not in the target's row is a violation`() {
     #expect(Rules.imports(file("public import Base\nimport WAL"), table: table).map(\.line) == [2])
   }
 
-  @Test func `a foreign import in a pure target`() {
+  @Test func `a system import in a pure target is a violation`() {
     #expect(Rules.imports(file("import Foundation"), table: table).count == 1)
     #expect(
       Rules.imports(file("import Glibc", at: "Sources/Base/Linux/A.swift"), table: table) == [])
   }
 
-  @Test func `an import that only the row makes`() {
+  @Test func `an import that no file uses is a violation`() {
     #expect(Rules.unusedImports([file("struct A {}")], table: table).count == 1)
     #expect(Rules.unusedImports([file("import Base")], table: table) == [])
   }
 
-  @Test func `a banned call, but not in prose`() {
+  @Test func `a banned call is a violation, except in comments and strings`() {
     #expect(Rules.bannedCalls(file("let a = try? f()"), table: table) == [])
     #expect(Rules.bannedCalls(file("let a = usleep(1)"), table: table).count == 1)
     #expect(Rules.bannedCalls(file("// not usleep(1)\nlet a = \"usleep(\""), table: table) == [])
@@ -61,12 +61,12 @@ import Testing
       Rules.bannedCalls(file("Task { }", at: "Sources/Base/Linux/A.swift"), table: table) == [])
   }
 
-  @Test func `a string that is split by characters`() {
+  @Test func `splitting a string by characters is a violation`() {
     #expect(Rules.characterOperations(file(#"path.split(separator: "/")"#)).count == 1)
     #expect(Rules.characterOperations(file(#"path.split(byte: "/")"#)) == [])
   }
 
-  @Test func `unsafe in the wrong place or without a reason`() {
+  @Test func `unsafe code outside the allowed paths or without a reason is a violation`() {
     #expect(Rules.unsafety(file("let a = unsafe b  // Safety: none")).count == 1)
     #expect(Rules.unsafety(file("let a = unsafe b", at: "Sources/Base/Linux/A.swift")).count == 1)
     let right = file("// Safety: c\nlet a = unsafe b", at: "Sources/Base/Linux/A.swift")
@@ -74,7 +74,7 @@ import Testing
     #expect(Rules.unsafety(file("final class A: @unchecked Sendable {}")).count == 1)
   }
 
-  @Test func `a long file, a long function and a long comment`() {
+  @Test func `a long file, function or comment line is a violation`() {
     let body = Array(repeating: "  let a = 1", count: 70).joined(separator: "\n")
     #expect(Rules.sizes(file("func f() {\n\(body)\n}")).map(\.line) == [1])
     #expect(Rules.sizes(file("init(a: Int) {\n\(body)\n}")).map(\.line) == [1])
@@ -88,7 +88,7 @@ import Testing
     #expect(Rules.sizes(file(declared)) == [])
   }
 
-  @Test func `a name that says nothing, a note without an issue, an unused fixture`() {
+  @Test func `a vague name, a task marker without an issue and an unused fixture are violations`() {
     #expect(Rules.names("Sources/Base/Base/StringUtil.swift").count == 1)
     #expect(Rules.names("Sources/Base/Base/Deque.swift") == [])
     #expect(Rules.todos(file("// TODO: later")).count == 1)

@@ -2,7 +2,7 @@ import Foundation
 import Testing
 
 /// Applies the rules to this repository.
-@Suite struct `The tree is tidy` {
+@Suite struct `The source tree follows the rules` {
   /// Read once for all tests.
   private static let tree = Result {
     (
@@ -19,7 +19,7 @@ import Testing
     (sources, tests, table) = try Self.tree.get()
   }
 
-  @Test func `the tree was read`() {
+  @Test func `the source tree was read`() {
     #expect(sources.count > 10)
     #expect(tests.count > 3)
     #expect(table.contains { $0.name == "Raft" && $0.isPure && $0.imports == ["Base"] })
@@ -53,12 +53,12 @@ import Testing
     #expect(Rules.unusedImports(sources, table: table) == [])
   }
 
-  @Test func `nothing calls what has a better substitute`() {
+  @Test func `no code uses a banned call`() {
     #expect(sources.flatMap { Rules.bannedCalls($0, table: table) } == [])
     #expect(sources.flatMap(Rules.characterOperations) == [])
   }
 
-  @Test func `unsafe code is where it may be, with its reason`() {
+  @Test func `unsafe code is only in allowed paths, and states its reason`() {
     #expect(sources.flatMap(Rules.unsafety) == [])
   }
 
@@ -68,7 +68,7 @@ import Testing
         .flatMap(Rules.sizes) == [])
   }
 
-  @Test func `names say what things are`() {
+  @Test func `file names are specific, and task markers name an issue`() {
     #expect((sources + tests).flatMap { Rules.names($0.path) } == [])
     #expect(
       (sources + tests).filter { !$0.path.hasPrefix("Tests/TidyTests") }
@@ -92,7 +92,7 @@ import Testing
     #expect(Rules.unusedFixtures(SourceTree.paths(below: "Fixtures"), mentions: mentions) == [])
   }
 
-  @Test func `the top level holds what it may`() throws {
+  @Test func `the top level contains only the allowed entries`() throws {
     let names = try FileManager.default.contentsOfDirectory(atPath: SourceTree.root.path)
     let allowed: Set = ["Package.swift", "Sources", "Tests", "Fixtures", "Bench", "README.md"]
     #expect(names.filter { !$0.hasPrefix(".") && !allowed.contains($0) } == [])

@@ -5,11 +5,13 @@ import Linux
 import Testing
 import Transport
 
-@Suite struct `Clients that vanish` {
+@Suite struct `Clients that disconnect abruptly` {
   /// For any order of responses, aborts and closes, the server does not trap, leaks nothing, and
   /// reports each call as closed at most once.
   @Test(arguments: [1, 2, 3] as [UInt64])
-  func `a server answers late, early and in vain`(_ seed: UInt64) throws {
+  func `the server stays consistent when responses are early, late or after a close`(_ seed: UInt64)
+    throws
+  {
     let loop = try EventLoop()
     let server = try RandomResponseServer(loop: loop, seed: seed)
     var generator = PRNG(seed: seed &+ 100)

@@ -17,7 +17,7 @@ import Transport
     #expect(isInTime, "still waiting")
   }
 
-  @Test func `a unary call is answered`() throws {
+  @Test func `a unary call receives a response`() throws {
     let server = try EchoServer(loop: EventLoop())
     let client = client(of: server)
     var outcome: Result<Bytes, GRPCCallError>?
@@ -42,7 +42,7 @@ import Transport
     #expect(server.server.metrics.connectionsAccepted == 1)
   }
 
-  @Test func `a message of many megabytes passes both ways`() throws {
+  @Test func `a message of many megabytes is transferred in both directions`() throws {
     var limits = HTTPServerLimits()
     limits.messageBytesMax = 32 << 20
     let server = try EchoServer(loop: EventLoop(), limits: limits)
@@ -57,7 +57,7 @@ import Transport
     #expect(outcome == .success(request))
   }
 
-  @Test func `a message above the bound is refused with resource exhausted`() throws {
+  @Test func `a message over the size limit is rejected with RESOURCE_EXHAUSTED`() throws {
     var limits = HTTPServerLimits()
     limits.messageBytesMax = 1000
     let server = try EchoServer(loop: EventLoop(), limits: limits)
@@ -73,7 +73,7 @@ import Transport
     #expect(status.code == GRPCStatusCode.resourceExhausted.rawValue)
   }
 
-  @Test func `parts of messages on many streams are bounded together`() throws {
+  @Test func `partial messages on all streams share one memory limit`() throws {
     var limits = HTTPServerLimits()
     // Ten streams fit whether or not their prefixes count.
     limits.bufferedBytesMax = 1_050_000
@@ -110,7 +110,7 @@ import Transport
     wait(server) { server.server.connectionCount == 0 }
   }
 
-  @Test func `messages of a stream come back in order, then the status`() throws {
+  @Test func `a stream delivers its messages in order, followed by the status`() throws {
     let server = try EchoServer(loop: EventLoop())
     let client = client(of: server)
     var received: [Bytes] = []
@@ -132,7 +132,7 @@ import Transport
     #expect(received == (0..<100).map { Bytes("message \($0)") } + ["last"])
   }
 
-  @Test func `an unknown method ends with its status and text`() throws {
+  @Test func `a call to an unknown method fails with a status and a message`() throws {
     let server = try EchoServer(loop: EventLoop())
     let client = client(of: server)
     var outcome: Result<Bytes, GRPCCallError>?
@@ -142,7 +142,7 @@ import Transport
     #expect(outcome == .failure(.status(status)))
   }
 
-  @Test func `a call without an answer ends at its deadline on both sides`() throws {
+  @Test func `a call without a response ends at its deadline on both sides`() throws {
     let server = try EchoServer(loop: EventLoop())
     let client = client(of: server)
     var outcome: Result<Bytes, GRPCCallError>?
@@ -152,7 +152,7 @@ import Transport
     #expect(server.closedCalls == [EchoServer.Tag.never])
   }
 
-  @Test func `a cancelled call is told to the server`() throws {
+  @Test func `the server is notified of a canceled streaming call`() throws {
     let server = try EchoServer(loop: EventLoop())
     let client = client(of: server)
     var end: GRPCCallError??
@@ -167,7 +167,7 @@ import Transport
     #expect(server.closedCalls == [EchoServer.Tag.stream])
   }
 
-  @Test func `a lost connection ends its calls and the next call makes another`() throws {
+  @Test func `a lost connection fails its calls and the next call reconnects`() throws {
     let server = try EchoServer(loop: EventLoop())
     let client = client(of: server)
     var end: GRPCCallError??
@@ -190,7 +190,7 @@ import Transport
     #expect(outcome == .success("again"))
   }
 
-  @Test func `nobody listening is unreachable, and nothing was sent`() throws {
+  @Test func `a call to a closed port fails as unreachable, with nothing sent`() throws {
     let loop = try EventLoop()
     let server = try EchoServer(loop: loop)
     let endpoint = server.endpoint
@@ -206,7 +206,8 @@ import Transport
     #expect(errno == .connectionRefused)
   }
 
-  @Test func `draining lets a call end and sends new ones elsewhere`() throws {
+  @Test func `a draining server lets an active call finish and then closes the connection`() throws
+  {
     let server = try EchoServer(loop: EventLoop())
     let client = client(of: server)
     var received: [Bytes] = []
@@ -230,7 +231,7 @@ import Transport
     wait(server) { server.server.connectionCount == 0 }
   }
 
-  @Test func `a reader that pauses holds the server back`() throws {
+  @Test func `a paused reader applies backpressure to the server`() throws {
     let server = try EchoServer(loop: EventLoop())
     var settings = GRPCClientSettings()
     settings.http2.streamWindow = 65_535
@@ -259,7 +260,9 @@ import Transport
     #expect(received % 60_000 == 0 && received > window)
   }
 
-  @Test func `a server that withholds credit holds the client back`() throws {
+  @Test func `a server that withholds flow-control credit applies backpressure to the client`()
+    throws
+  {
     let server = try EchoServer(loop: EventLoop())
     let client = client(of: server)
     let call = client.start("/test.Echo/Sink", timeout: nil) { _ in }
@@ -272,7 +275,7 @@ import Transport
     call.cancel()
   }
 
-  @Test func `a server that takes a connection and ends it fails the calls that wait`() throws {
+  @Test func `pending calls fail if the server accepts the connection and closes it`() throws {
     let loop = try EventLoop()
     var acceptedCount = 0
     let listener = try TCPListener(on: SocketAddress(.loopbackV4, port: 0), loop: loop) {
@@ -297,7 +300,7 @@ import Transport
 
   /// A server first sends an empty SETTINGS frame. A stalled process does not send even that.
   @Test(arguments: [true, false])
-  func `a silent server is given up`(sendsSettings: Bool) throws {
+  func `the client disconnects from an unresponsive server`(sendsSettings: Bool) throws {
     let loop = try EventLoop()
     var accepted: [SilentPeer] = []
     let listener = try TCPListener(on: SocketAddress(.loopbackV4, port: 0), loop: loop) {
@@ -327,7 +330,7 @@ import Transport
     for silent in accepted { silent.connection?.abort() }
   }
 
-  @Test func `a cancelled call ends at its server too`() throws {
+  @Test func `canceling a call also ends it on the server`() throws {
     let loop = try EventLoop()
     let server = try EchoServer(loop: loop)
     let client = GRPCClient(server.endpoint, loop: loop, settings: GRPCClientSettings())

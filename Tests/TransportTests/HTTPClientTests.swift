@@ -6,7 +6,7 @@ import Linux
 import Testing
 import Transport
 
-@Suite struct `Plain requests of our own client` {
+@Suite struct `HTTP client requests` {
   private let loop: EventLoop
 
   init() throws {
@@ -26,7 +26,7 @@ import Transport
     return outcome ?? .failure(.timedOut)
   }
 
-  @Test func `status, fields and body come back`() throws {
+  @Test func `the response contains the status, header fields and body`() throws {
     let server = try EchoServer(loop: loop)
     let response = try send(server.url + "/hello").get()
     #expect(response.status == .ok && response.body == "hello\n")
@@ -40,7 +40,7 @@ import Transport
     #expect(loop.run(atMost: .seconds(5)) { server.server.connectionCount == 0 })
   }
 
-  @Test func `a name or an authority that is wrong is refused over TLS`() throws {
+  @Test func `a TLS server with the wrong name or CA is rejected`() throws {
     let certificates = try TestCertificates()
     let context = try TLSContext(.server(certificates.server()))
     let server = try EchoServer(loop: loop, settings: ChannelSettings(tls: context))
@@ -59,7 +59,7 @@ import Transport
     }
   }
 
-  @Test func `what cannot be answered has its reason`() throws {
+  @Test func `a failed request reports the reason`() throws {
     let server = try EchoServer(loop: loop)
     #expect(try send("ftp://localhost/") == .failure(.unsupportedScheme("ftp")))
     #expect(try send("https://localhost/") == .failure(.unsupportedScheme("https")))
@@ -78,7 +78,7 @@ import Transport
     ("HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\nzz\r\n", .invalidResponse(.badChunk)),
     ("", .truncated(.peer)),
   ])
-  func `a server that talks nonsense is told from one that answers`(
+  func `a malformed or truncated response fails with a specific error`(
     _ rawResponse: String, _ error: HTTPClientError
   ) throws {
     var responders: [FixedResponsePeer] = []

@@ -41,7 +41,7 @@ private let unavailable = "HTTP/1.1 503 Unavailable\r\ncontent-length: 2\r\n\r\n
     }
   }
 
-  @Test func `are reused until the client closes`() throws {
+  @Test func `connections are reused until the client closes`() throws {
     let peer = try ScriptedPeer([.send(ok), .send(ok)], loop)
     #expect([get(peer), get(peer)] == [.success("ok"), .success("ok")])
     #expect(peer.channels.count == 1)
@@ -51,13 +51,17 @@ private let unavailable = "HTTP/1.1 503 Unavailable\r\ncontent-length: 2\r\n\r\n
   }
 
   @Test(arguments: [ok + unavailable, "HTTP/1.0 200 OK\r\ncontent-length: 2\r\n\r\nok"])
-  func `are not reused after an extra response or without keep-alive`(first: String) throws {
+  func `a connection is not reused after an extra response or without keep-alive`(first: String)
+    throws
+  {
     let peer = try ScriptedPeer([.send(first), .send(ok)], loop)
     #expect([get(peer), get(peer)] == [.success("ok"), .success("ok")])
     #expect(peer.channels.count == 2)
   }
 
-  @Test func `are retried only if they were reused and ended without a byte`() throws {
+  @Test func `a request is retried only if a reused connection closed before sending any data`()
+    throws
+  {
     let peer = try ScriptedPeer(
       [.close(""), .send(ok), .close(""), .send(ok), .close(partial)], loop)
     #expect(get(peer) == .failure(.truncated(.peer)))
@@ -66,12 +70,12 @@ private let unavailable = "HTTP/1.1 503 Unavailable\r\ncontent-length: 2\r\n\r\n
     #expect(peer.received.count == 5)
   }
 
-  @Test func `time out in the middle of a body`() throws {
+  @Test func `a request can time out in the middle of the response body`() throws {
     let peer = try ScriptedPeer([.send(partial)], loop)
     #expect(get(peer, timeout: .milliseconds(100)) == .failure(.timedOut))
   }
 
-  @Test func `to a URL are neither reused nor retried`() throws {
+  @Test func `a request to a URL does not reuse connections and is not retried`() throws {
     let peer = try ScriptedPeer([.send(ok), .close("")], loop)
     let url = try URL("http://127.0.0.1:\(peer.port)/")
     let first = try loop.runBlocking { [client] in
@@ -83,7 +87,7 @@ private let unavailable = "HTTP/1.1 503 Unavailable\r\ncontent-length: 2\r\n\r\n
     #expect(peer.channels.count == 2 && peer.received.count == 2)
   }
 
-  @Test func `fail over on 503, and retry the server of a reused connection last`() throws {
+  @Test func `requests fail over on 503 and retry the server of a reused connection last`() throws {
     let first = try ScriptedPeer([.send(unavailable), .send(unavailable)], loop)
     let second = try ScriptedPeer([.send(ok), .send(ok), .close(""), .send(unavailable)], loop)
     #expect([enqueue(first, second), enqueue(first, second)] == [.success("ok"), .success("ok")])
@@ -92,7 +96,7 @@ private let unavailable = "HTTP/1.1 503 Unavailable\r\ncontent-length: 2\r\n\r\n
     #expect(first.received.count == 2 && second.received.count == 4)
   }
 
-  @Test func `accept a missing close_notify only if they are persistent`() throws {
+  @Test func `a missing close_notify is accepted only on a persistent connection`() throws {
     let certificates = try TestCertificates()
     let reply = ScriptedPeer.Reply.abort("HTTP/1.1 200 OK\r\n\r\nok")
     let peer = try ScriptedPeer(
@@ -109,7 +113,7 @@ private let unavailable = "HTTP/1.1 503 Unavailable\r\ncontent-length: 2\r\n\r\n
     #expect(single == .failure(.truncated(.tls(.truncated))))
   }
 
-  @Test func `stream a body beyond the timeout of the head`() throws {
+  @Test func `a streamed body can continue after the header timeout`() throws {
     let peer = try ScriptedPeer([.send(partial)], loop)
     var (parts, hasEnded) = ([Bytes](), false)
     _ = client.stream(.init("GET", "/"), to: peer.server, headTimeout: .seconds(2)) {
@@ -121,7 +125,7 @@ private let unavailable = "HTTP/1.1 503 Unavailable\r\ncontent-length: 2\r\n\r\n
     #expect(parts == ["ok", "ay"])
   }
 
-  @Test func `are handed over with the bytes that follow a 101`() throws {
+  @Test func `a connection is handed over with the bytes that follow a 101 response`() throws {
     let peer = try ScriptedPeer(
       [.send("HTTP/1.1 101 Switching\r\n\r\none"), .close("three")], loop)
     let successor = try ScriptedPeer([.send("two")], loop)

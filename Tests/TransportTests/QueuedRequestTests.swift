@@ -5,7 +5,7 @@ import Linux
 import Testing
 import Transport
 
-@Suite struct `Requests over a kept connection` {
+@Suite struct `Queued requests on a persistent connection` {
   private let loop: EventLoop
   private let client: HTTPClient
 
@@ -28,7 +28,7 @@ import Transport
     return outcomes
   }
 
-  @Test func `are answered in order from one port, until the client closes`() throws {
+  @Test func `requests complete in order on one connection until the client closes`() throws {
     let server = try EchoServer(loop: loop)
     #expect(echoes(of: ["a"], from: [server.address]) == [.success("a")])
     let first = try #require(server.lastPeer?.address)
@@ -41,7 +41,9 @@ import Transport
     #expect(loop.run(atMost: .seconds(5)) { server.server.connectionCount == 0 })
   }
 
-  @Test func `pass over a silent server, and all fail where there is no other`() throws {
+  @Test func `requests skip an unresponsive server, and all fail if there is no other server`()
+    throws
+  {
     let silent = try Socket.listen(on: SocketAddress(.loopbackV4, port: 0))
     let server = try EchoServer(loop: loop)
     let both = [try silent.localAddress(), server.address]

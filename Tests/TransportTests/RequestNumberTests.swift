@@ -2,9 +2,9 @@ import Testing
 
 @testable import Transport
 
-@Suite struct `Numbers of requests over HTTP/1.1` {
+@Suite struct `HTTP/1.1 request numbers` {
   /// Without wraparound, a connection that served 2^31 requests would crash the process.
-  @Test func `begin again behind the last one`() {
+  @Test func `request numbers wrap around after the maximum`() {
     #expect(HTTP1ServerHandler.number(after: 1) == 3)
     #expect(HTTP1ServerHandler.number(after: .max) == 1)
   }

@@ -7,7 +7,7 @@ import Testing
 import Transport
 
 /// Tests the TLS client against `openssl s_server`.
-@Suite struct `TLS towards foreign servers` {
+@Suite struct `The TLS client with third-party servers` {
   private let certificates: TestCertificates
   private let loop: EventLoop
 
@@ -57,14 +57,14 @@ import Transport
   }
 
   @Test(arguments: ["localhost", "127.0.0.1"])
-  func `a server with the right chain and name is believed`(_ name: String) throws {
+  func `a server with a valid chain and name is trusted`(_ name: String) throws {
     let (tool, address) = try server(certificates.server())
     defer { tool.stop() }
     let probe = try connect(address, name: name, trustedSettings)
     #expect(probe.received.text == "em esrever\n")
   }
 
-  @Test func `another authority's server is refused`() throws {
+  @Test func `a server certificate from another CA is rejected`() throws {
     let other = try TestCertificates("another CA")
     let (tool, address) = try server(other.server())
     defer { tool.stop() }
@@ -78,7 +78,7 @@ import Transport
     #expect(!probe.hasOpened && probe.received.isEmpty)
   }
 
-  @Test func `an expired server is refused`() throws {
+  @Test func `an expired server certificate is rejected`() throws {
     var profile = CertificateProfile(
       commonName: "old", usage: .server, hostNames: ["localhost"], now: Machine.wallTime(),
       validity: .seconds(60))
@@ -95,7 +95,7 @@ import Transport
   @Test(arguments: [
     ("other.example", 62, "hostname mismatch"), ("127.0.0.2", 64, "IP address mismatch"),
   ])
-  func `a server with another name is refused`(
+  func `a server certificate for another name is rejected`(
     _ name: String, _ code: Int, _ reason: String
   ) throws {
     let (tool, address) = try server(certificates.server())
@@ -105,7 +105,7 @@ import Transport
     #expect(!probe.hasOpened)
   }
 
-  @Test func `the common name alone makes no server's name`() throws {
+  @Test func `the common name is not used to verify the server name`() throws {
     let profile = CertificateProfile(
       commonName: "localhost", usage: .server, addresses: ["192.0.2.1"], now: Machine.wallTime(),
       validity: .seconds(60))
@@ -116,7 +116,7 @@ import Transport
       probe.reason == .tls(.certificateRejected(code: 62, reason: "hostname mismatch")))
   }
 
-  @Test func `a client's certificate is no server's`() throws {
+  @Test func `a client certificate is rejected as a server certificate`() throws {
     let profile = CertificateProfile(
       commonName: "client", usage: .client, hostNames: ["localhost"], now: Machine.wallTime(),
       validity: .seconds(60))
@@ -131,7 +131,9 @@ import Transport
     #expect(code == 26)
   }
 
-  @Test func `a server that wants a certificate gets it, or ends the session`() throws {
+  @Test func `a server that requires a client certificate accepts only a client that has one`()
+    throws
+  {
     let (tool, address) = try server(
       certificates.server(),
       ["-Verify", "1", "-verify_return_error", "-CAfile", certificates.authorityFile])
@@ -150,7 +152,7 @@ import Transport
     #expect(reason.contains("certificate required"), "\(reason)")
   }
 
-  @Test func `without verification any server is believed, and nobody is known`() throws {
+  @Test func `without verification, any server is accepted and has no peer identity`() throws {
     let other = try TestCertificates("another CA")
     let (tool, address) = try server(other.server())
     defer { tool.stop() }
@@ -161,7 +163,7 @@ import Transport
     #expect(probe.identity == nil)
   }
 
-  @Test func `a gRPC client refuses a server without h2`() throws {
+  @Test func `a gRPC client rejects a server without h2`() throws {
     let (tool, address) = try server(certificates.server(), ["-alpn", "http/1.1"])
     defer { tool.stop() }
     let tls = try TLSContext(
@@ -175,7 +177,7 @@ import Transport
     #expect(result == .failure(.unreachable(.noCommonProtocol(address))))
   }
 
-  @Test func `a server that ends without goodbye cuts the session short`() throws {
+  @Test func `a close without close_notify is reported as truncation`() throws {
     let (tool, address) = try server(certificates.server())
     let probe = ChannelProbe()
     let channel = try Channel(

@@ -7,7 +7,7 @@ import Testing
 import Transport
 
 /// Tests the TLS server against curl and `openssl s_client`.
-@Suite struct `TLS as foreign clients see it` {
+@Suite struct `The TLS server with third-party clients` {
   private let certificates: TestCertificates
   private let loop: EventLoop
   private let workers: WorkerPool
@@ -51,7 +51,7 @@ import Transport
     return (code, tool.outputText, tool.errorText)
   }
 
-  @Test func `ALPN gives curl HTTP/2 or HTTP/1.1 as it asks`() throws {
+  @Test func `ALPN negotiates HTTP/2 or HTTP/1.1 as curl requests`() throws {
     let server = try server()
     for (flag, version) in [("--http2", "2"), ("--http1.1", "1.1")] {
       let run = try curl([
@@ -70,7 +70,7 @@ import Transport
     #expect(tool.outputText == "hello\n")
   }
 
-  @Test func `curl does not believe a server of another authority`() throws {
+  @Test func `curl rejects a server certificate from another CA`() throws {
     let server = try server()
     let other = try TestCertificates("another CA")
     let run = try curl(["--cacert", other.authorityFile, server.secureURL + "/hello"])
@@ -79,7 +79,7 @@ import Transport
     #expect(loop.run(atMost: .seconds(5)) { server.server.metrics.handshakesFailed == 1 })
   }
 
-  @Test func `openssl verifies chain and name, and TLS 1.3 is spoken`() throws {
+  @Test func `openssl verifies the chain and name, and negotiates TLS 1.3`() throws {
     let server = try server()
     let run = try openssl(
       server,
@@ -93,7 +93,7 @@ import Transport
     #expect(run.text.contains("hello"))
   }
 
-  @Test func `TLS 1.2 is spoken, 1.1 is refused`() throws {
+  @Test func `TLS 1.2 is accepted and TLS 1.1 is rejected`() throws {
     let server = try server()
     let authority = ["-CAfile", certificates.authorityFile]
     let good = try openssl(server, authority + ["-tls1_2"])
@@ -103,7 +103,7 @@ import Transport
     #expect(bad.text.contains("protocol version"), "\(bad.text)")
   }
 
-  @Test func `a protocol that we lack is refused by alert 120`() throws {
+  @Test func `an unsupported ALPN protocol is rejected with alert 120`() throws {
     let server = try server()
     let run = try openssl(server, ["-CAfile", certificates.authorityFile, "-alpn", "spdy/3"])
     // RFC 7301 section 3.2.
@@ -111,7 +111,7 @@ import Transport
     #expect(run.code != 0)
   }
 
-  @Test func `a client without a certificate is refused`() throws {
+  @Test func `a client without a certificate is rejected`() throws {
     let server = try server(mutual: true)
     let run = try openssl(server, ["-CAfile", certificates.authorityFile])
     #expect(run.text.contains("certificate required"), "\(run.text)")
@@ -119,7 +119,7 @@ import Transport
     #expect(loop.run(atMost: .seconds(5)) { server.server.metrics.handshakesFailed == 1 })
   }
 
-  @Test func `a client of another authority is refused`() throws {
+  @Test func `a client certificate from another CA is rejected`() throws {
     let server = try server(mutual: true)
     let foreign = try TestCertificates("another CA")
     let credentials = try foreign.client("root", organizations: ["root"])
@@ -134,7 +134,7 @@ import Transport
     #expect(loop.run(atMost: .seconds(5)) { server.server.metrics.handshakesFailed == 1 })
   }
 
-  @Test func `an expired client is refused`() throws {
+  @Test func `an expired client certificate is rejected`() throws {
     let server = try server(mutual: true)
     var profile = CertificateProfile(
       commonName: "n1", usage: .client, now: Machine.wallTime(), validity: .seconds(60))
@@ -150,7 +150,7 @@ import Transport
     #expect(!run.text.contains("hello"))
   }
 
-  @Test func `a server's certificate is no client's`() throws {
+  @Test func `a server certificate is rejected as a client certificate`() throws {
     let server = try server(mutual: true)
     let credentials = try certificates.server(as: "other-server")
     let run = try openssl(
@@ -163,7 +163,7 @@ import Transport
     #expect(!run.text.contains("hello"))
   }
 
-  @Test func `a verified client is known by CN and O`() throws {
+  @Test func `a verified client is identified by CN and O`() throws {
     let server = try server(mutual: true)
     let credentials = try certificates.client("n1", organizations: ["node", "team é"])
     let run = try curl([
@@ -173,7 +173,7 @@ import Transport
     #expect(run.output == "n1 [\"node\", \"team é\"]\n", "\(run.errors)")
   }
 
-  @Test func `new files are used by the next handshake, broken ones are not`() throws {
+  @Test func `the next handshake uses new certificate files unless they are invalid`() throws {
     let server = try server()
     func subject() throws -> String {
       let run = try openssl(server, ["-CAfile", certificates.authorityFile])
@@ -192,7 +192,7 @@ import Transport
     #expect(try subject() == "subject=CN = second")
   }
 
-  @Test func `a client that never shakes hands is closed after the time for it`() throws {
+  @Test func `a client that never starts the handshake is disconnected after the timeout`() throws {
     var limits = HTTPServerLimits()
     limits.headTimeout = .milliseconds(300)
     let server = try server(limits: limits)
@@ -201,7 +201,7 @@ import Transport
     #expect(loop.run(atMost: .seconds(5)) { server.server.connectionCount == 0 })
   }
 
-  @Test func `plain text on the TLS port is refused and the server goes on`() throws {
+  @Test func `plaintext on the TLS port is rejected and the server keeps serving`() throws {
     let server = try server()
     let plain = try RawClient(to: server.address, loop: loop)
     plain.connection?.write("GET /hello HTTP/1.1\r\nHost: a\r\n\r\n")
@@ -211,7 +211,7 @@ import Transport
     #expect(run.output == "hello\n", "\(run.errors)")
   }
 
-  @Test func `gRPC passes many megabytes over mutual TLS`() throws {
+  @Test func `gRPC transfers many megabytes over mutual TLS`() throws {
     var limits = HTTPServerLimits()
     limits.messageBytesMax = 32 << 20
     let server = try server(mutual: true, limits: limits)

@@ -7,7 +7,7 @@ import Testing
 import Transport
 
 /// Runs curl and nghttp against the server, to verify its protocols with third-party clients.
-@Suite struct `foreign clients of the HTTP server` {
+@Suite struct `Third-party clients of the HTTP server` {
   private func curl(
     _ server: EchoServer, _ arguments: [String]
   ) throws -> (code: Int32, output: String, errors: String) {
@@ -32,7 +32,7 @@ import Transport
     #expect(run.output == "hello\n2 200", "\(run.errors)")
   }
 
-  @Test func `a gRPC message that gzip has packed is served`() throws {
+  @Test func `a gzip-compressed gRPC message is served`() throws {
     let server = try EchoServer(loop: EventLoop())
     // gzip compresses the message to 25 bytes.
     let script = #"""
@@ -47,7 +47,9 @@ import Transport
   }
 
   @Test(arguments: ["--http1.1", "--http2-prior-knowledge"])
-  func `bodies and queries arrive, statuses come back`(_ version: String) throws {
+  func `bodies and queries reach the server, and statuses reach the client`(_ version: String)
+    throws
+  {
     let server = try EchoServer(loop: EventLoop())
     let echo = try curl(server, [version, "-d", "some body", server.url + "/echo"])
     #expect(echo.output == "some body", "\(echo.errors)")
@@ -59,14 +61,14 @@ import Transport
   }
 
   @Test(arguments: ["--http1.1", "--http1.0", "--http2-prior-knowledge"])
-  func `a body in parts comes whole`(_ version: String) throws {
+  func `a body sent in parts arrives complete`(_ version: String) throws {
     let server = try EchoServer(loop: EventLoop())
     let run = try curl(server, [version, server.url + "/parts"])
     #expect(run.output == "one two three\n", "\(run.errors)")
   }
 
   @Test(arguments: ["--http1.1", "--http2-prior-knowledge"])
-  func `a large body comes whole`(_ version: String) throws {
+  func `a large body arrives complete`(_ version: String) throws {
     let server = try EchoServer(loop: EventLoop())
     let run = try curl(
       server, [version, "-o", "/dev/null", "-w", "%{size_download}", server.url + "/large"])
@@ -74,7 +76,7 @@ import Transport
   }
 
   @Test(arguments: ["--http1.1", "--http1.0", "--http2-prior-knowledge"])
-  func `a body that flows is held back by a slow reader, and comes whole`(
+  func `a slow reader applies backpressure to a streamed body, which arrives complete`(
     _ version: String
   ) throws {
     let server = try EchoServer(loop: EventLoop())
@@ -104,7 +106,7 @@ import Transport
     #expect(server.server.metrics.connectionsAccepted == 1)
   }
 
-  @Test func `Expect 100-continue is answered before the body`() throws {
+  @Test func `Expect 100-continue gets its response before the body is sent`() throws {
     let server = try EchoServer(loop: EventLoop())
     let run = try curl(
       server,
@@ -116,7 +118,7 @@ import Transport
     #expect(run.errors.contains("HTTP/1.1 100 Continue"))
   }
 
-  @Test func `a body above the bound is refused with 413`() throws {
+  @Test func `a body above the limit is rejected with 413`() throws {
     var limits = HTTPServerLimits()
     limits.bodyBytesMax = 1000
     let server = try EchoServer(loop: EventLoop(), limits: limits)
@@ -155,7 +157,7 @@ import Transport
     "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\nand now something quite different .........",
     "GET /hello HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n",
   ])
-  func `garbage is answered and the connection ends, the server goes on`(
+  func `garbage gets an error response and closes the connection, but not the server`(
     _ garbage: String
   ) throws {
     let server = try EchoServer(loop: EventLoop())
@@ -205,7 +207,7 @@ import Transport
     #expect(run.output == "hello\n")
   }
 
-  @Test func `a connection that says nothing is closed after the head's time`() throws {
+  @Test func `an idle connection is closed after the header timeout`() throws {
     var limits = HTTPServerLimits()
     limits.headTimeout = .milliseconds(500)
     let server = try EchoServer(loop: EventLoop(), limits: limits)
@@ -216,7 +218,7 @@ import Transport
     #expect(slow.received.text.hasPrefix("HTTP/1.1 408 "))
   }
 
-  @Test func `a body that comes slowly is waited for`() throws {
+  @Test func `the server waits for a body that arrives slowly`() throws {
     var limits = HTTPServerLimits()
     limits.headTimeout = .seconds(1)
     let server = try EchoServer(loop: EventLoop(), limits: limits)
@@ -232,7 +234,9 @@ import Transport
   }
 
   /// RFC 9112 §3.2.2: servers must accept the absolute form that clients send to proxies.
-  @Test func `an absolute target is its path, and OPTIONS * is about the server`() throws {
+  @Test func `an absolute target is treated as its path, and OPTIONS * addresses the server`()
+    throws
+  {
     let server = try EchoServer(loop: EventLoop())
     let target = server.url + "/query?a=1"
     let absolute = try curl(
@@ -254,7 +258,7 @@ import Transport
   }
 
   @Test(arguments: ["--http1.1", "--http2-prior-knowledge"])
-  func `a body that is far too large is answered in words`(_ version: String) throws {
+  func `a body that is far too large gets an error message`(_ version: String) throws {
     let server = try EchoServer(loop: EventLoop())
     let directory = try TemporaryDirectory()
     let body = Bytes([UInt8](repeating: UInt8(ascii: "x"), count: 14_000_000))
@@ -266,7 +270,7 @@ import Transport
   }
 
   /// Go's servers accept 1 MiB over both protocols. curl and nghttp cannot send that much.
-  @Test func `headers up to 1 MiB are taken, and larger ones are told so`() throws {
+  @Test func `headers up to 1 MiB are accepted, and larger ones get status 431`() throws {
     let server = try EchoServer(loop: EventLoop())
     let value = String(repeating: "x", count: 9_990)
     for (count, status) in [(100, "200"), (200, "431")] {
@@ -302,7 +306,7 @@ import Transport
     client.connection?.abort()
   }
 
-  @Test func `connections above the bound are turned away`() throws {
+  @Test func `connections above the limit are rejected`() throws {
     var limits = HTTPServerLimits()
     limits.connectionsMax = 2
     let server = try EchoServer(loop: EventLoop(), limits: limits)

@@ -99,7 +99,7 @@ private struct CrashRun {
 
 @Suite struct `A log that loses power` {
   @Test(arguments: 0..<150)
-  func `keeps all that it confirmed`(seed: Int) throws {
+  func `the log keeps all confirmed entries after a power loss`(seed: Int) throws {
     var run = try CrashRun(seed: UInt64(seed))
     for _ in 0..<12 { try run.crashAndCheck() }
   }
@@ -107,7 +107,9 @@ private struct CrashRun {
 
 @Suite struct `A log whose sync failed` {
   /// ext4 and XFS keep the pages of a failed sync cached and mark them as clean (fsyncgate).
-  @Test func `makes durable anew what a restart finds in memory`() throws {
+  @Test func `recovery rewrites entries that are only in the page cache to make them durable`()
+    throws
+  {
     for count in 1...8 {
       var driven = try DrivenLog()
       for index in 1...UInt64(count) { try driven.write([entry(index, bytes: 1500)]) }
@@ -124,8 +126,8 @@ private struct CrashRun {
   }
 }
 
-@Suite struct `Garbage in segment files` {
-  @Test func `flipped, copied and random bytes end in entries or in an error`() throws {
+@Suite struct `Corrupt segment files` {
+  @Test func `recovery from flipped, copied or random bytes returns entries or an error`() throws {
     let fixture = try RecycledSegmentFixture()
     let original = fixture.driven.disk[fixture.name]
     let contents = fixture.driven.disk.contents
@@ -159,7 +161,7 @@ private struct CrashRun {
     #expect(rejectedCount > 0 && rejectedCount < 1500)
   }
 
-  @Test func `a file of random bytes is corrupt from its start`() throws {
+  @Test func `a file of random bytes is reported as corrupt at its start`() throws {
     var random = PRNG(seed: 5)
     for length in [0, 1, 511, 512, 4096] {
       let disk = CrashDisk()

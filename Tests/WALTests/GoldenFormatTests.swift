@@ -27,7 +27,7 @@ import WAL
     return driven.disk["wal/0000000000000001.wal"]
   }
 
-  @Test func `writes the golden file`() throws {
+  @Test func `the written segment matches the golden file`() throws {
     let bytes = try Self.written()
     if ProcessInfo.processInfo.environment["UPDATE_FIXTURES"] == "1" {
       try Data(bytes).write(to: Self.fixture)
@@ -35,7 +35,7 @@ import WAL
     #expect(bytes == Array(try Data(contentsOf: Self.fixture)))
   }
 
-  @Test func `reads the golden file`() throws {
+  @Test func `recovery reads the golden file`() throws {
     let disk = CrashDisk()
     disk["wal/0000000000000001.wal"] = Array(try Data(contentsOf: Self.fixture))
     let recovery = try WriteAheadLog.recover(
@@ -45,7 +45,7 @@ import WAL
     #expect(recovery.log.last == EntryID(term: Term(2), index: LogIndex(10)))
   }
 
-  @Test func `starts with its magic and its version`() throws {
+  @Test func `a segment starts with the magic number and the format version`() throws {
     let bytes = try Data(contentsOf: Self.fixture)
     #expect(Array(bytes.prefix(12)) == Array("KEELWAL\n".utf8) + [1, 0, 0, 0])
   }

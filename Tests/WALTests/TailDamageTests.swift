@@ -102,7 +102,7 @@ struct RecycledSegmentFixture {
 }
 
 @Suite struct `Damage at every sector of the tail` {
-  @Test func `a cut leaves what lies before it`() throws {
+  @Test func `truncation preserves the batches before the truncation point`() throws {
     let fixture = try RecycledSegmentFixture()
     let original = fixture.driven.disk[fixture.name]
     for sector in 1...fixture.end / 512 {
@@ -131,7 +131,9 @@ struct RecycledSegmentFixture {
     try fixture.check(header, firstDamaged: 0, hasLaterBatch: false, "truncated to 511 bytes")
   }
 
-  @Test func `a zeroed sector is torn in the last batch and corruption before it`() throws {
+  @Test func `a zeroed sector is a torn write in the last batch and corruption in earlier ones`()
+    throws
+  {
     let fixture = try RecycledSegmentFixture()
     for sector in 0..<fixture.end / 512 + 2 {
       var segment = fixture.driven.disk[fixture.name]
@@ -140,7 +142,7 @@ struct RecycledSegmentFixture {
     }
   }
 
-  @Test func `zeros from a sector on are torn as far as anything says`() throws {
+  @Test func `zeros from a sector to the end of the file are treated as a torn tail`() throws {
     let fixture = try RecycledSegmentFixture()
     for sector in 1...fixture.end / 512 {
       var segment = fixture.driven.disk[fixture.name]
@@ -150,7 +152,7 @@ struct RecycledSegmentFixture {
     }
   }
 
-  @Test func `two sectors that changed places are noticed`() throws {
+  @Test func `two swapped sectors are detected`() throws {
     let fixture = try RecycledSegmentFixture()
     for sector in 0..<fixture.end / 512 {
       for other in sector + 1..<fixture.end / 512 + 1 {
@@ -163,7 +165,7 @@ struct RecycledSegmentFixture {
     }
   }
 
-  @Test func `a sector of the previous generation is not taken for the log`() throws {
+  @Test func `a sector of the previous generation is not accepted as log data`() throws {
     let fixture = try RecycledSegmentFixture()
     let original = fixture.driven.disk[fixture.name]
     #expect(fixture.previous.count == original.count)
@@ -175,7 +177,8 @@ struct RecycledSegmentFixture {
     }
   }
 
-  @Test func `the previous generation from a sector on is torn as far as anything says`() throws {
+  @Test func `previous-generation data from a sector to the end is treated as a torn tail`() throws
+  {
     let fixture = try RecycledSegmentFixture()
     let original = fixture.driven.disk[fixture.name]
     for sector in 1...fixture.end / 512 {
@@ -201,7 +204,9 @@ struct RecycledSegmentFixture {
     }
   }
 
-  @Test func `a stored value that imitates a batch bears no witness`() throws {
+  @Test func `a stored value that imitates a batch is not treated as evidence of corruption`()
+    throws
+  {
     // A client stores sectors of another log with the same offsets and generation.
     var other = try DrivenLog()
     for index in 1...6 { try other.write([entry(UInt64(index))]) }

@@ -51,7 +51,7 @@ struct DrivenLog {
 }
 
 @Suite struct `The write-ahead log` {
-  @Test func `gives back the hard state and the entries`() throws {
+  @Test func `recovery returns the hard state and the entries`() throws {
     var driven = try DrivenLog()
     let state = HardState(term: Term(3), vote: NodeID(7))
     try driven.write((1...5).map { entry($0) }, state)
@@ -63,7 +63,7 @@ struct DrivenLog {
     #expect(recovery.log.last == EntryID(term: Term(3), index: LogIndex(6)))
   }
 
-  @Test func `gathers what waits into one write and one sync`() throws {
+  @Test func `pending requests are batched into one write and one sync`() throws {
     var driven = try DrivenLog()
     for index in 1...4 { driven.append([entry(UInt64(index))]) }
     let flushed = try driven.log.flush()
@@ -75,7 +75,7 @@ struct DrivenLog {
     #expect(!driven.log.hasWaiting)
   }
 
-  @Test func `confirms a request only with its last record`() throws {
+  @Test func `a request is confirmed only when its last record is durable`() throws {
     var driven = try DrivenLog()
     driven.append((1...3).map { entry($0, bytes: 2000) })
     _ = try driven.log.flush()
@@ -86,7 +86,7 @@ struct DrivenLog {
     #expect(second == PersistSequence(1))
   }
 
-  @Test func `an entry takes the place of those from its index on`() throws {
+  @Test func `an appended entry replaces all entries at or after its index`() throws {
     var driven = try DrivenLog()
     try driven.write((1...9).map { entry($0) })
     try driven.write([entry(4, term: 2), entry(5, term: 2)])
@@ -94,7 +94,9 @@ struct DrivenLog {
     #expect(recovery.entries == (1...3).map { entry($0) } + [4, 5].map { entry($0, term: 2) })
   }
 
-  @Test func `goes on in further segments and returns what follows a checkpoint`() throws {
+  @Test func `the log spans several segments and recovery returns entries after a checkpoint`()
+    throws
+  {
     var driven = try DrivenLog()
     for index in 1...40 { try driven.write([entry(UInt64(index), bytes: 700)]) }
     #expect(driven.log.segmentCount > 3)
@@ -103,7 +105,7 @@ struct DrivenLog {
     #expect(recovery.entries == (34...40).map { entry($0, bytes: 700) })
   }
 
-  @Test func `a checkpoint turns segments into spares that are used again`() throws {
+  @Test func `a checkpoint turns old segments into spares that are reused`() throws {
     var driven = try DrivenLog()
     let state = HardState(term: Term(1), vote: NodeID(2))
     try driven.write([entry(1)], state)
@@ -118,7 +120,7 @@ struct DrivenLog {
     #expect(recovery.hardState == state)
   }
 
-  @Test func `fills a spare completely with short writes`() throws {
+  @Test func `a spare segment is filled completely with short writes`() throws {
     var driven = try DrivenLog(.init(segmentBytes: 200 << 10, spareStepBytes: 80 << 10))
     try driven.write([entry(1, bytes: 120 << 10)])
     var end: UInt64 = 80 << 10
@@ -132,7 +134,7 @@ struct DrivenLog {
     #expect(end == 200 << 10)
   }
 
-  @Test func `prepares a spare before the segment is full`() throws {
+  @Test func `a spare segment is prepared before the current segment is full`() throws {
     var driven = try DrivenLog()
     let early = driven.log.prepareSpare()
     #expect(early == nil)
@@ -156,7 +158,7 @@ struct DrivenLog {
         == .rename("wal/0000000000000000.spare", to: "wal/0000000000000002.wal"))
   }
 
-  @Test func `follows a snapshot that took the log's place`() throws {
+  @Test func `the log continues after a snapshot that replaced its entries`() throws {
     var driven = try DrivenLog()
     try driven.write((1...5).map { entry($0) })
     let snapshot = EntryID(term: Term(4), index: LogIndex(100))
@@ -166,7 +168,8 @@ struct DrivenLog {
     #expect(recovery.entries == [entry(101, term: 4)])
   }
 
-  @Test func `a snapshot whose reset was lost discards entries that do not lead to it`() throws {
+  @Test func `recovery discards entries that conflict with a snapshot whose reset was lost`() throws
+  {
     var driven = try DrivenLog()
     try driven.write((1...9).map { entry($0) })
     let recovery = try driven.recover(EntryID(term: Term(2), index: LogIndex(5)))
@@ -179,7 +182,7 @@ struct DrivenLog {
     #expect(again.entries == [entry(6, term: 2)])
   }
 
-  @Test func `a failed write poisons it`() throws {
+  @Test func `the log rejects all flushes after a failed write`() throws {
     var driven = try DrivenLog()
     driven.append([entry(1)])
     _ = try driven.log.flush()
@@ -188,7 +191,7 @@ struct DrivenLog {
     #expect(throws: WALError.poisoned) { _ = try driven.log.flush() }
   }
 
-  @Test func `two flushes at a time are a programmer error`() async {
+  @Test func `two concurrent flushes are a programmer error`() async {
     await #expect(processExitsWith: .failure) {
       var driven = try DrivenLog()
       driven.append([entry(1)])
@@ -197,14 +200,16 @@ struct DrivenLog {
     }
   }
 
-  @Test func `without segments it is missing, never new`() throws {
+  @Test func `recovery without segments reports a missing log and does not create a new one`()
+    throws
+  {
     let disk = CrashDisk()
     #expect(throws: WALError.missing(directory: "wal")) {
       try WriteAheadLog.recover(smallSegments, from: disk, checkpoint: .zero)
     }
   }
 
-  @Test func `a lost segment in the middle is reported`() throws {
+  @Test func `a missing segment in the middle of the log is reported`() throws {
     var driven = try DrivenLog()
     for index in 1...40 { try driven.write([entry(UInt64(index), bytes: 700)]) }
     try driven.disk.perform([.remove("wal/0000000000000002.wal")])
@@ -213,7 +218,7 @@ struct DrivenLog {
     ) { try driven.recover() }
   }
 
-  @Test func `entries missing between checkpoint and log are reported`() throws {
+  @Test func `entries missing between the checkpoint and the log are reported`() throws {
     var driven = try DrivenLog()
     for index in 1...40 { try driven.write([entry(UInt64(index), bytes: 700)]) }
     try driven.disk.perform(driven.log.release(through: LogIndex(30)))
@@ -222,7 +227,7 @@ struct DrivenLog {
     }
   }
 
-  @Test func `a log cut below where its checkpoint saw it durable is reported`() throws {
+  @Test func `a log truncated below the durable position in its checkpoint is reported`() throws {
     var driven = try DrivenLog()
     for index in 1...5 { try driven.write([entry(UInt64(index))]) }
     let floor = driven.log.durable
@@ -234,7 +239,7 @@ struct DrivenLog {
     #expect(driven.disk[name].count == 512 * 4)
   }
 
-  @Test func `a later format is refused by its number`() throws {
+  @Test func `a newer format version is rejected`() throws {
     var driven = try DrivenLog()
     try driven.write([entry(1)])
     driven.disk["wal/0000000000000001.wal"][8] = 2

@@ -7,7 +7,7 @@ import Testing
 
 /// Seeded fuzz tests: nothing crashes, no identity is forged, and every response is one that
 /// Kubernetes could send.
-@Suite struct `Nonsense about who one is` {
+@Suite struct `Fuzzing authentication` {
   private func mutated(_ text: Bytes, _ random: inout PRNG) -> Bytes {
     var bytes = text.array
     for _ in 0...random.below(3) {
@@ -25,7 +25,7 @@ import Testing
     return Bytes(bytes)
   }
 
-  @Test func `claims that are changed are read again as they were read`() throws {
+  @Test func `mutated claims that parse survive a round trip`() throws {
     var claims = ServiceAccountClaims(
       issuer: "i", audiences: ["a", "b"], from: 1, until: 2, id: "j", namespace: "w",
       account: .init(name: "robot", uid: "u"))
@@ -42,7 +42,7 @@ import Testing
     #expect(readCount > 100)
   }
 
-  @Test func `changed tokens and fields make nobody a master`() {
+  @Test func `mutated tokens and headers never grant system:masters`() {
     let tokens = TokenScenario()
     let token = tokens.token()
     var random = PRNG(seed: 6)
@@ -76,7 +76,7 @@ import Testing
         + #""apiVersion":"v1","name":"p"}}}"#
     ),
   ])
-  func `changed reviews are answered`(path: String, body: String) {
+  func `mutated reviews get a valid response`(path: String, body: String) {
     let tokens = TokenScenario()
     var random = PRNG(seed: 7)
     for _ in 0..<300 {

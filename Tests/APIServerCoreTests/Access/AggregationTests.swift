@@ -79,7 +79,7 @@ import Testing
     return groups?.first { $0["metadata"]?["name"] == group }?["versions"]
   }
 
-  @Test func `are available as far as their Service and their server are`() {
+  @Test func `an extension API is available only if its Service and server are`() {
     harness.startServer()
     register()
     #expect(condition()?["message"] == #"service/sea in "w" is not present"#)
@@ -100,7 +100,9 @@ import Testing
     #expect(condition()?["status"] == "True" && delegated(Self.fish) != nil)
   }
 
-  @Test func `are told who asks, and nothing that the client says of that`() throws {
+  @Test func `the server receives the authenticated identity and no client-supplied identity`()
+    throws
+  {
     serve()
     let call = try #require(
       delegated(
@@ -123,7 +125,7 @@ import Testing
         ])
   }
 
-  @Test func `get no request that is not allowed, or that they might read otherwise`() {
+  @Test func `unauthorized or ambiguous requests are not forwarded`() {
     serve()
     #expect(scenario.code(.alice, "GET", Self.fish) == 403)
     #expect(scenario.code(.administrator, "GET", Self.fish + "/../../v/fish") == 400)
@@ -134,7 +136,7 @@ import Testing
     }
   }
 
-  @Test func `are in every form of discovery until they are deleted`() throws {
+  @Test func `an extension API is in every discovery format until it is deleted`() throws {
     let before = harness.send("GET", "/apis")
     serve()
     register("sea.example", "v2beta1")
@@ -166,7 +168,7 @@ import Testing
     #expect(harness.send("GET", Self.fish).code == 404)
   }
 
-  @Test func `that are dead are stale, and spoil no other group`() {
+  @Test func `an unavailable extension API is stale and does not affect other groups`() {
     serve()
     isDown = true
     harness.advance(ExtensionAPIs.interval)
@@ -177,7 +179,7 @@ import Testing
     #expect(harness.send("GET", "/readyz").code == 200)
   }
 
-  @Test func `take the place of the built-in metrics, and of no other built-in group`() {
+  @Test func `an extension API can replace built-in metrics but no other built-in group`() {
     let (nodes, name) = ("/apis/metrics.k8s.io/v1beta1/nodes", "v1beta1.metrics.k8s.io")
     serve()
     register("metrics.k8s.io", "v1beta1")

@@ -25,7 +25,7 @@ import Testing
     server.auditEvents.compactMap { try? JSONValue(parsing: $0.line()) }
   }
 
-  @Test func `tells who did what, under the id that the client is given`() throws {
+  @Test func `the log records who did what under the audit ID that the client receives`() throws {
     let server = try server("rules: [{level: Metadata}]")
     let fields: HeaderFields = ["user-agent": "test", "x-forwarded-for": "192.0.2.7, nonsense"]
     var request = APIRequest(
@@ -50,7 +50,7 @@ import Testing
     #expect(events(server).last == expected)
   }
 
-  @Test func `is not kept without a policy`() {
+  @Test func `nothing is logged without a policy`() {
     #expect(scenario.harness.send("GET", Self.maps).fields["audit-id"] == nil)
     #expect(scenario.harness.server.auditEvents.isEmpty)
   }
@@ -69,7 +69,7 @@ import Testing
     ("resources: [{resources: [nodes], resourceNames: [n1]}]", [false, false, true, false]),
     ("nonResourceURLs: ['/ver*']", [false, false, false, true]),
   ])
-  func `has the requests that a rule matches`(rule: String, logged: [Bool]) throws {
+  func `the log contains the requests that a rule matches`(rule: String, logged: [Bool]) throws {
     let server = try server("rules: [{level: Metadata, \(rule)}]")
     let paths = [
       "/api/v1/namespaces/w/pods", "/api/v1/namespaces/w/pods/p/status", "/api/v1/nodes/n1",
@@ -79,7 +79,7 @@ import Testing
     #expect(paths.map { events(server).map { $0["requestURI"]?.string }.contains($0) } == logged)
   }
 
-  @Test func `shows bodies as far as the first matching rule says`() throws {
+  @Test func `the first matching rule determines which bodies are logged`() throws {
     let server = try server(
       """
       omitStages: [RequestReceived]
@@ -107,7 +107,7 @@ import Testing
     #expect(listed["data"] == ["k": "v"] && listed["metadata"]?["managedFields"] == nil)
   }
 
-  @Test func `shows a list that was sent in slices`() throws {
+  @Test func `the log includes a list response that was streamed in slices`() throws {
     for number in 0..<200 {
       scenario.create(
         Self.maps, ["kind": "ConfigMap", "metadata": ["name": .string("m\(number)")]])
@@ -117,7 +117,7 @@ import Testing
     #expect(events(server).last?["responseObject"]?["items"]?.array?.count == 200)
   }
 
-  @Test func `has refusals, with who was impersonated`() throws {
+  @Test func `the log records rejections with the impersonated user`() throws {
     let server = try server("omitStages: [RequestReceived]\nrules: [{level: Metadata}]")
     server.send("GET", Self.maps, fields: ["impersonate-user": "bob"])
     server.send("GET", Self.maps, user: .alice, fields: ["impersonate-user": "bob"])
@@ -132,7 +132,7 @@ import Testing
     #expect(all[2]["stage"] == "ResponseStarted")
   }
 
-  @Test func `has a watch at its start and at its end`() throws {
+  @Test func `a watch is logged at its start and at its end`() throws {
     let server = try server("rules: [{level: RequestResponse}]")
     let watch = server.begin("GET", Self.maps + "?watch=1")
     #expect(events(server).map { $0["stage"] } == ["RequestReceived", "ResponseStarted"])
@@ -144,7 +144,7 @@ import Testing
     #expect(last?["stageTimestamp"] == "2024-01-02T03:04:10.000000Z")
   }
 
-  @Test func `has a write whose client did not wait for the answer`() throws {
+  @Test func `a write is logged even if its client disconnects before the response`() throws {
     let server = try server("rules: [{level: Request}]")
     server.holds = { _ in true }
     server.inject(.closed(server.begin("POST", Self.maps, body: Self.map)))
@@ -163,12 +163,12 @@ import Testing
       "rules: [{level: None, resources: [{resourceNames: [a]}]}]", "rules[0].resources[0].resourceN"
     ),
   ])
-  func `takes no wrong policy`(text: String, message: String) {
+  func `an invalid policy is rejected`(text: String, message: String) {
     let error = #expect(throws: JSONFieldError.self) { try Self.policy(text) }
     #expect(error?.description.hasPrefix(message) == true, "\(String(describing: error))")
   }
 
-  @Test func `keeps its newest files, and touches no others`() {
+  @Test func `rotation retains the newest backups and ignores other files`() {
     let now = WallTime(milliseconds: APIHarness.epoch)
     #expect(AuditRotation.backup(of: "audit.log", at: now) == "audit-2024-01-02T03-04-05.000.log")
     let old = ["2024-01-01", "2023-12-01", "2023-12-30"].map { "audit-\($0)T00-00-00.000.log" }

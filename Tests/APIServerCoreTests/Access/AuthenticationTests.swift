@@ -56,13 +56,13 @@ struct TokenScenario {
   }
 }
 
-@Suite struct `Who asks` {
+@Suite struct `Authentication of requests` {
   private let tokens = TokenScenario()
   private var harness: APIHarness { tokens.harness }
 
   init() { tokens.allowSelfReviews() }
 
-  @Test func `a certificate speaks for its CN and O`() {
+  @Test func `a certificate authenticates as its CN with its O values as groups`() {
     let user = ClientCertificate(
       commonName: "carol", organizations: ["a", "b"], fingerprint: "0aff")
     let response = harness.send(
@@ -77,7 +77,7 @@ struct TokenScenario {
         ])
   }
 
-  @Test func `a token speaks for its account`() throws {
+  @Test func `a token authenticates as its service account`() throws {
     let user = try #require(tokens.user(tokens.token()))
     #expect(user["username"] == "system:serviceaccount:w:robot")
     #expect(
@@ -89,7 +89,7 @@ struct TokenScenario {
     #expect(id.hasPrefix("JTI=") && id.utf8.count == 40)
   }
 
-  @Test func `a token is believed until it ends, and by who it is for`() {
+  @Test func `a token is accepted only before it expires and for its audience`() {
     let token = tokens.token(["expirationSeconds": 600])
     harness.advance(.seconds(598))
     #expect(tokens.user(token) != nil)
@@ -98,7 +98,7 @@ struct TokenScenario {
     #expect(tokens.user(tokens.token(["audiences": ["vault"]])) == nil)
   }
 
-  @Test func `what is no token of ours is 401`() {
+  @Test func `an unknown token gets a 401`() {
     #expect(tokens.user("nonsense") == nil)
     // Another scheme, or none, is anonymous.
     for value in ["Basic YTpi", "Bearer", "Bearer ", "token x", ""] {
@@ -108,7 +108,7 @@ struct TokenScenario {
     }
   }
 
-  @Test func `claims of others are not believed although they are signed`() throws {
+  @Test func `a validly signed token with invalid claims is rejected`() throws {
     let good = try #require(harness.tokens[tokens.token()])
     let claims = try #require(JSONValue(parsing: good).object)
     func signed(_ change: (inout JSONObject) -> Void) -> String {
@@ -139,7 +139,7 @@ struct TokenScenario {
     #expect(tokens.user("empty") == nil && tokens.user("list") == nil)
   }
 
-  @Test func `a token ends with its account`() {
+  @Test func `a token is invalidated when its account is deleted`() {
     let token = tokens.token()
     #expect(tokens.user(token) != nil)
     harness.send("DELETE", "/api/v1/namespaces/w/serviceaccounts/robot")
@@ -151,7 +151,7 @@ struct TokenScenario {
     #expect(tokens.user(tokens.token()) != nil)
   }
 
-  @Test func `a token made at one server is known to one that lags`() {
+  @Test func `a token issued by one server is accepted by a server that lags`() {
     let other = harness.startServer()
     other.holdsDeliveries = true
     harness.send("DELETE", "/api/v1/namespaces/w/serviceaccounts/robot")
@@ -168,7 +168,7 @@ struct TokenScenario {
     #expect(other.responses[request]?.code == 201)
   }
 
-  @Test func `a token costs one signature check, and few are remembered`() throws {
+  @Test func `a token's signature is checked once and the cache is bounded`() throws {
     var cache = TokenCache()
     let now = Instant(nanoseconds: 0)
     let claims = try #require(harness.tokens[tokens.token()])
@@ -189,7 +189,7 @@ struct TokenScenario {
   }
 }
 
-@Suite struct `Who speaks for another` {
+@Suite struct `Impersonation of users` {
   private let tokens = TokenScenario()
 
   private func selfReview(_ user: ClientCertificate, _ fields: HeaderFields) -> APIResponse {
@@ -200,7 +200,7 @@ struct TokenScenario {
 
   init() { tokens.allowSelfReviews() }
 
-  @Test func `an administrator speaks for anybody`() {
+  @Test func `an administrator can impersonate any user`() {
     let response = selfReview(
       .administrator,
       [
@@ -222,7 +222,7 @@ struct TokenScenario {
     #expect(nobody.code == 403)
   }
 
-  @Test func `others need the verb impersonate for each part`() {
+  @Test func `other users need the impersonate verb for each part of the identity`() {
     #expect(
       selfReview(.alice, ["impersonate-user": "jane"]).json["message"]
         == #"users "jane" is forbidden: User "alice" cannot impersonate resource "users" in API group "" at the cluster scope"#
@@ -256,7 +256,7 @@ struct TokenScenario {
     #expect(selfReview(.alice, uid).code == 403)
   }
 
-  @Test func `a group without a user is nobody`() {
+  @Test func `impersonating a group without a user is an error`() {
     #expect(selfReview(.administrator, ["impersonate-group": "g"]).code == 500)
   }
 }

@@ -5,7 +5,7 @@ import Testing
 
 @testable import APIServerCore
 
-@Suite struct `Who may do what` {
+@Suite struct `RBAC authorization` {
   private let scenario = RBACScenario()
   private let read: JSONValue = [
     ["apiGroups": [""], "resources": ["configmaps"], "verbs": ["get"]]
@@ -50,7 +50,7 @@ import Testing
       details: .object(JSONObject())),
   ]
 
-  @Test func `a refusal says what is missing`() {
+  @Test func `a rejection names the missing permission`() {
     for rejection in Self.rejections {
       let status = scenario.forbiddenStatus(.alice, rejection.method, rejection.target)
       #expect(status["message"]?.string == rejection.message)
@@ -58,7 +58,7 @@ import Testing
     }
   }
 
-  @Test func `who shows nothing is refused as the anonymous user`() {
+  @Test func `a request without credentials is rejected as the anonymous user`() {
     let status = scenario.forbiddenStatus(nil, "GET", "/api/v1/pods")
     #expect(
       status["message"]
@@ -67,7 +67,7 @@ import Testing
     #expect(scenario.code(nil, "GET", "/healthz") == 200)
   }
 
-  @Test func `a role in a namespace holds there only`() {
+  @Test func `a Role applies only in its namespace`() {
     scenario.role("reader", read)
     scenario.bind("reader", to: RBACScenario.user("alice"))
     #expect(scenario.code(.alice, "GET", "/api/v1/namespaces/w/configmaps/a") == 404)
@@ -77,7 +77,7 @@ import Testing
     #expect(scenario.code(.bob, "GET", "/api/v1/namespaces/w/configmaps/a") == 403)
   }
 
-  @Test func `a cluster's role holds everywhere, or where it is bound`() {
+  @Test func `a ClusterRole applies cluster-wide or in the namespace of its RoleBinding`() {
     scenario.clusterRole("reader", read)
     scenario.bindCluster("reader", to: RBACScenario.group("team"))
     scenario.bind("reader", kind: "ClusterRole", to: RBACScenario.user("alice"))
@@ -86,7 +86,7 @@ import Testing
     #expect(scenario.code(.alice, "GET", "/api/v1/namespaces/v/configmaps/a") == 403)
   }
 
-  @Test func `names and subresources are told apart`() {
+  @Test func `rules distinguish resource names and subresources`() {
     scenario.clusterRole(
       "narrow",
       [
@@ -106,7 +106,7 @@ import Testing
     #expect(scenario.code(.alice, "GET", "/apis/apps/v1/namespaces/w/deployments/d") == 403)
   }
 
-  @Test func `a namespace is told in itself`() {
+  @Test func `a Role in a namespace can grant access to the Namespace object`() {
     scenario.role("own", [["apiGroups": [""], "resources": ["namespaces"], "verbs": ["get"]]])
     scenario.bind("own", to: RBACScenario.user("alice"))
     #expect(scenario.code(.alice, "GET", "/api/v1/namespaces/w") == 200)
@@ -116,7 +116,7 @@ import Testing
     )
   }
 
-  @Test func `paths are allowed by what they begin with`() {
+  @Test func `non-resource paths are matched exactly or by prefix`() {
     scenario.clusterRole("paths", [["nonResourceURLs": ["/logs/*", "/exact"], "verbs": ["get"]]])
     scenario.bindCluster("paths", to: RBACScenario.user("alice"))
     #expect(scenario.code(.alice, "GET", "/logs/kube/x") == 404)
@@ -125,7 +125,7 @@ import Testing
     #expect(scenario.code(.alice, "POST", "/exact") == 403)
   }
 
-  @Test func `what is granted and taken holds for the next request, at every server`() {
+  @Test func `a grant or revocation applies to the next request on every server`() {
     let other = scenario.harness.startServer()
     scenario.role("reader", read)
     other.holdsDeliveries = true
@@ -139,7 +139,7 @@ import Testing
   }
 }
 
-@Suite struct `Rules as they change` {
+@Suite struct `Updates of access rules` {
   private static func object(
     _ kind: Kind, _ name: String, in namespace: String = "", _ rest: JSONValue
   ) -> StoredObject {
@@ -165,7 +165,7 @@ import Testing
 
   private static let get = AccessAttributes(verb: "get", .resource(.init(plural: "pods")))
 
-  @Test func `each change of a role or a binding is followed`() {
+  @Test func `each change of a role or a binding takes effect`() {
     var access = AccessRules()
     let alice = UserInfo(name: "alice")
     let role = Self.role(["get"])
@@ -194,7 +194,7 @@ import Testing
     #expect(access.reason(alice, may: Self.get) == nil)
   }
 
-  @Test func `nonsense grants nothing and breaks nothing`() {
+  @Test func `malformed roles and bindings grant nothing and cause no failure`() {
     var access = AccessRules()
     let malformed: [JSONValue] = [
       ["subjects": "x", "roleRef": []], ["subjects": [1, ["kind": "User"], ["kind": 7]]],

@@ -46,7 +46,7 @@ extension TokenScenario {
       ])
   }
 
-  @Test func `speak for their user and groups at a server that was told to believe them`() {
+  @Test func `a token authenticates its user and groups if bootstrap tokens are enabled`() {
     store(["auth-extra-groups": "system:bootstrappers:worker,system:bootstrappers:a:b"])
     let user: JSONValue = [
       "username": "system:bootstrap:abcdef",
@@ -67,17 +67,17 @@ extension TokenScenario {
     ["usage-bootstrap-authentication": "false"], ["expiration": "tomorrow"],
     ["auth-extra-groups": "system:masters"], ["auth-extra-groups": "system:bootstrappers:"],
   ])
-  func `are refused if their Secret says so`(changes: [String: String]) {
+  func `a token is rejected if its Secret does not match or allow it`(changes: [String: String]) {
     store(changes)
     #expect(tokens.user(Self.token, of: server) == nil)
   }
 
-  @Test func `are refused if their Secret has another type`() {
+  @Test func `a token is rejected if its Secret has another type`() {
     store(type: "Opaque")
     #expect(tokens.user(Self.token, of: server) == nil)
   }
 
-  @Test func `end at their expiry`() {
+  @Test func `a token is rejected after its expiry`() {
     store(["expiration": "2024-01-02T03:05:05Z"])
     tokens.harness.advance(.seconds(59))
     #expect(tokens.user(Self.token, of: server) != nil)
@@ -154,7 +154,7 @@ extension TokenScenario {
     return server.responses[id]?.code
   }
 
-  @Test func `speak for their subject, whose signature is checked once`() {
+  @Test func `a token authenticates its subject and its signature is checked once`() {
     let server = start()
     let user: JSONValue = [
       "username": "https://id.example/realm#ann", "groups": ["system:authenticated"],
@@ -165,7 +165,7 @@ extension TokenScenario {
     #expect(tokens.user(tokens.token(), of: server)?["username"] == "system:serviceaccount:w:robot")
   }
 
-  @Test func `pass if the keys lie behind redirects`() {
+  @Test func `the server follows redirects to the issuer's keys`() {
     redirects = ["/set": "/moved", "/moved": "https://keys.example/here"]
     #expect(code(token(), at: start()) == 201)
   }
@@ -173,21 +173,23 @@ extension TokenScenario {
   @Test(arguments: [
     ("/set", "stopped after 10 redirects"), ("http://keys.example/", "is not a valid https URL"),
   ])
-  func `are refused with the reason if a redirect is of no use`(location: String, reason: String) {
+  func `a token is rejected with the reason if a redirect is invalid`(
+    location: String, reason: String
+  ) {
     redirects = ["/set": Bytes(location)]
     let server = start()
     harness.advance(IssuerKeys.minFetchInterval)
     #expect(tokens.review(token(), at: server)?["error"]?.string?.contains(reason) == true)
   }
 
-  @Test func `may name thousands of groups`() {
+  @Test func `a token may contain thousands of groups`() {
     settings.groupsClaim = "groups"
     let groups = (0..<3000).map { "00000000-0000-0000-0000-00000000\($0)" }
     let user = tokens.user(token(["groups": .strings(groups)]), of: start())
     #expect(user?["groups"]?.array?.count == 3001)
   }
 
-  @Test func `give the names and groups that the flags ask for`() {
+  @Test func `the flags determine the user name and groups`() {
     (settings.usernameClaim, settings.groupsClaim, settings.groupsPrefix) = ("email", "in", "id:")
     let server = start()
     let user = tokens.user(token(["email": "a@b.example", "in": ["x", "y"]]), of: server)
@@ -203,7 +205,7 @@ extension TokenScenario {
       ["aud": "other"], ["aud": nil], ["exp": 1], ["exp": nil], ["nbf": 9_999_999_999], ["sub": ""],
       ["iss": "https://id.example"], ["tenant": "theirs"],
     ] as [JSONValue])
-  func `are refused for a wrong claim`(changes: JSONValue) {
+  func `a token with an invalid claim is rejected`(changes: JSONValue) {
     settings.requiredClaims = ["tenant": "ours"]
     let server = start()
     var claims = changes.object ?? JSONObject()
@@ -212,7 +214,7 @@ extension TokenScenario {
     #expect(code(token(.object(claims)), at: server) == 401)
   }
 
-  @Test func `are refused unchecked for an algorithm that is not allowed`() {
+  @Test func `a token with a disallowed algorithm is rejected without a signature check`() {
     let server = start()
     #expect(code(token(header: ["alg": "ES256", "kid": "one"]), at: server) == 401)
     #expect(code(token(header: ["alg": "none"]), at: server) == 401)
@@ -220,7 +222,7 @@ extension TokenScenario {
   }
 
   @Test(arguments: ["one", "two"])
-  func `of a new key pass, and those of the old one no longer`(keyID: String) {
+  func `after key rotation new tokens are accepted and old ones are rejected`(keyID: String) {
     let server = start()
     #expect(code(token(), at: server) == 201)
     keys = [["kid": .string(keyID), "n": "second"]]
@@ -229,7 +231,7 @@ extension TokenScenario {
     #expect(code(token(), at: server) == 401)
   }
 
-  @Test func `of a key that is gone fail after a while, though no new token has come`() {
+  @Test func `tokens of a removed key are rejected after the periodic refresh`() {
     let server = start()
     #expect(code(token(), at: server) == 201)
     keys = []
@@ -237,7 +239,7 @@ extension TokenScenario {
     #expect(code(token(), at: server) == 401)
   }
 
-  @Test func `of unknown keys cost the issuer one fetch for each pause`() {
+  @Test func `tokens with unknown keys cause at most one fetch per minimum interval`() {
     let server = start()
     var requestIDs: [RequestID] = []
     for number in 0..<100 {
@@ -250,7 +252,7 @@ extension TokenScenario {
     #expect(fetches <= 7)
   }
 
-  @Test func `pass once the issuer is up, and go on passing while it is down`() {
+  @Test func `tokens are accepted once the issuer is up and also during a later outage`() {
     isDown = true
     let server = start()
     #expect(code(token(), at: server) == 401)
@@ -262,13 +264,13 @@ extension TokenScenario {
     #expect(code(token(["sub": "bo"]), at: server) == 201)
   }
 
-  @Test func `are refused if the issuer calls itself otherwise`() {
+  @Test func `tokens are rejected if discovery names a different issuer`() {
     namedIssuer = "https://other.example"
     #expect(code(token(), at: start()) == 401)
     #expect(fetches == 0)
   }
 
-  @Test func `are checked with the keys of a file, which may change`() {
+  @Test func `tokens are verified with the keys in a file, which may change`() {
     settings.keyFile = "/keys"
     harness.files["/keys"] = #"{"keys": [{"kid": "one", "n": "first"}]}"#
     let server = start()

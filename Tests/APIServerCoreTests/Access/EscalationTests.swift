@@ -7,7 +7,7 @@ import Testing
 @testable import APIServerCore
 
 /// The expected messages are those of kube-apiserver 1.33.
-@Suite struct `Nobody grants what he does not hold` {
+@Suite struct `Privilege escalation prevention` {
   private let scenario = RBACScenario()
   private let roles = "/apis/rbac.authorization.k8s.io/v1/namespaces/w/roles"
   private let bindings = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings"
@@ -29,7 +29,7 @@ import Testing
     ]
   }
 
-  @Test func `a role with more than its writer has is refused`() {
+  @Test func `a role with more permissions than its writer has is rejected`() {
     scenario.clusterRole("writer", [writes])
     scenario.bindCluster("writer", to: RBACScenario.user("alice"))
     let status = scenario.forbiddenStatus(
@@ -48,7 +48,7 @@ import Testing
   }
 
   @Test(arguments: ["POST", "PUT", "PATCH", "apply"])
-  func `what is only tried is refused too`(method: String) {
+  func `a dry run that escalates privileges is also rejected`(method: String) {
     scenario.clusterRole(
       "writer",
       [
@@ -96,7 +96,7 @@ import Testing
     #expect(scenario.harness.store.revision == revision)
   }
 
-  @Test func `deleting grants nothing`() {
+  @Test func `deleting a role needs no escalation check`() {
     scenario.clusterRole(
       "remover",
       [
@@ -123,7 +123,7 @@ import Testing
     #expect(scenario.code(.alice, "DELETE", "\(bindings)/esc") == 200)
   }
 
-  @Test func `the binding of a role with more than its writer has is refused`() {
+  @Test func `binding a role with more permissions than the writer has is rejected`() {
     scenario.clusterRole("writer", [writes])
     scenario.bindCluster("writer", to: RBACScenario.user("alice"))
     scenario.clusterRole(
@@ -145,7 +145,7 @@ import Testing
     #expect(none.json["message"] == #"clusterroles.rbac.authorization.k8s.io "none" not found"#)
   }
 
-  @Test func `who holds it, or may escalate or bind, grants it`() {
+  @Test func `a user who holds a permission or may escalate or bind can grant it`() {
     let secrets: JSONValue = [
       "apiGroups": [""], "resources": ["secrets"], "verbs": ["get", "list"],
     ]
@@ -172,7 +172,7 @@ import Testing
     #expect(scenario.harness.send("POST", roles, user: .bob, body: more).code == 201)
   }
 
-  @Test func `an aggregated role can gather anything`() {
+  @Test func `an aggregated role requires cluster-admin privileges`() {
     scenario.clusterRole("writer", [writes])
     scenario.bindCluster("writer", to: RBACScenario.user("alice"))
     let status = scenario.forbiddenStatus(
@@ -190,14 +190,14 @@ import Testing
   }
 }
 
-@Suite struct `What one set of rules lacks of another` {
+@Suite struct `Coverage of policy rules` {
   private func rule(
     _ verbs: [String], _ resources: [String], names: [String] = [], groups: [String] = [""]
   ) -> PolicyRule {
     PolicyRule(verbs: verbs, groups: groups, resources: resources, names: names)
   }
 
-  @Test func `several rules together may cover one`() {
+  @Test func `several rules together can cover one rule`() {
     let held = [rule(["get"], ["pods"]), rule(["list"], ["pods", "secrets"])]
     #expect(PolicyRule.missing(from: held, of: [rule(["get", "list"], ["pods"])]).isEmpty)
     #expect(
@@ -205,7 +205,7 @@ import Testing
         == [rule(["watch"], ["pods"]), rule(["get", "watch"], ["secrets"])])
   }
 
-  @Test func `names, subresources and stars are weighed`() {
+  @Test func `coverage accounts for names, subresources and wildcards`() {
     #expect(
       PolicyRule.missing(
         from: [rule(["get"], ["pods"], names: ["a"])], of: [rule(["get"], ["pods"])])
@@ -226,7 +226,7 @@ import Testing
         == [PolicyRule(verbs: ["get"], paths: ["/apis"])])
   }
 
-  @Test func `a rule of too many parts counts as not held`() {
+  @Test func `a rule with too many combinations counts as not covered`() {
     let many = (0..<200).map { "r\($0)" }
     let huge = rule(many, many)
     #expect(PolicyRule.missing(from: [rule(["get"], ["pods"])], of: [huge]) == [huge])

@@ -12,7 +12,7 @@ extension ClientCertificate {
 
 /// Tests a kubelet with its own certificate against kube-apiserver's Node authorizer and
 /// NodeRestriction admission rules.
-@Suite struct `A node's user` {
+@Suite struct `Node authorization` {
   private let scenario = RBACScenario()
 
   /// Creates one pod on each of two nodes, and all objects that they reference.
@@ -88,13 +88,15 @@ extension ClientCertificate {
     "\(namespacePath)/secrets/disk-",
     "\(namespacePath)/configmaps/env-", "\(namespacePath)/persistentvolumeclaims/data-",
     "/api/v1/persistentvolumes/disk-", "\(namespacePath)/pods/p-", "/api/v1/nodes/",
-  ]) func `reads what its pods use, and nothing of another's`(_ path: String) {
+  ]) func `a node can read the objects that its pods use but not those of other nodes`(
+    _ path: String
+  ) {
     #expect(scenario.code(.n1, "GET", path + "n1") == 200)
     #expect(scenario.code(.n1, "GET", path + "n2") == 403)
     #expect(scenario.code(.n1, "DELETE", path + "n2") == 403)
   }
 
-  @Test func `lists its own pods, and single objects by their name`() {
+  @Test func `a node can list its own pods and single objects by name`() {
     #expect(scenario.code(.n1, "GET", "/api/v1/pods?fieldSelector=spec.nodeName%3Dn1") == 200)
     #expect(scenario.code(.n1, "GET", "/api/v1/pods?fieldSelector=spec.nodeName%3Dn2") == 403)
     #expect(scenario.code(.n1, "GET", "/api/v1/nodes?fieldSelector=metadata.name%3Dn1") == 200)
@@ -111,7 +113,7 @@ extension ClientCertificate {
         """)
   }
 
-  @Test func `who only bears the name, or the group, is no node`() {
+  @Test func `a user needs both the node name and the nodes group to be a node`() {
     for (name, groups) in [("system:node:n1", []), ("n1", ["system:nodes"])] {
       let user = ClientCertificate(commonName: name, organizations: groups)
       #expect(scenario.code(user, "GET", "/api/v1/nodes/n1") == 403)
@@ -123,7 +125,7 @@ extension ClientCertificate {
     scenario.harness.send(method, target, user: .n1, body: body).code
   }
 
-  @Test func `writes its own Node, Lease and pods' status`() {
+  @Test func `a node can write its own Node, its Lease and its pods' status`() {
     let status: JSONValue = ["status": ["capacity": ["cpu": "4"]]]
     let merge: HeaderFields = ["content-type": "application/merge-patch+json"]
     func patch(_ target: String, _ body: JSONValue) -> Int {
@@ -146,7 +148,7 @@ extension ClientCertificate {
     #expect(scenario.code(.n1, "GET", leases) == 403)
   }
 
-  @Test func `draws no pods to itself by labels, taints or pods of its own making`() {
+  @Test func `a node cannot attract pods with labels, taints or pods that it creates`() {
     let merge: HeaderFields = ["content-type": "application/merge-patch+json"]
     func patch(_ body: JSONValue) -> APIResponse {
       scenario.harness.send("PATCH", "/api/v1/nodes/n1", user: .n1, fields: merge, body: body)
@@ -178,7 +180,7 @@ extension ClientCertificate {
     return .object(owner)
   }
 
-  @Test func `makes only mirrors of its own pods, which belong to nobody else`() {
+  @Test func `a node can create only mirror pods that it alone owns`() {
     let container: JSONValue = ["name": "c", "image": "none"]
     let itself = owner()
     func pod(
@@ -212,7 +214,7 @@ extension ClientCertificate {
     #expect(scenario.code(.n1, "DELETE", "\(pods)/p-n2") == 403)
   }
 
-  @Test func `gets tokens for its own pods only`() {
+  @Test func `a node gets tokens only for its own pods`() {
     for node in ["n1", "n2"] {
       scenario.create(
         "\(Self.namespacePath)/serviceaccounts", ["metadata": ["name": .string("acc-\(node)")]])
@@ -267,7 +269,7 @@ extension ClientCertificate {
       ])
   }
 
-  @Test func `is renewed as long as the node is heard, without a write`() throws {
+  @Test func `the Lease is renewed without a write while the node's heartbeat exists`() throws {
     #expect(renewTime() == nil)
     setReady("True", since: "2026-01-01T00:00:00Z")
     let revision = scenario.harness.store.revision
@@ -284,7 +286,7 @@ extension ClientCertificate {
     #expect(renewTime(Self.path) == "2026-01-01T00:00:09.000000Z")
   }
 
-  @Test func `says what a kubelet says of itself`() {
+  @Test func `a renewTime written by a kubelet is returned unchanged`() {
     setReady("True", since: "2026-01-01T00:00:00Z")
     let response = scenario.harness.send(
       "PATCH", Self.path + "/n1", fields: ["content-type": "application/merge-patch+json"],

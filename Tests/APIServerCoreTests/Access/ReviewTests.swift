@@ -7,7 +7,7 @@ import Testing
 @testable import APIServerCore
 
 /// The codes, reasons and messages are those of kube-apiserver 1.33.
-@Suite struct `Reviews answer and keep nothing` {
+@Suite struct `Access and token reviews` {
   private let tokens = TokenScenario()
   private var harness: APIHarness { tokens.harness }
 
@@ -26,7 +26,7 @@ import Testing
       ])
   }
 
-  @Test func `who may do what is told with the reason`() {
+  @Test func `an access review returns the decision and its reason`() {
     tokens.scenario.role(
       "reader", [["apiGroups": [""], "resources": ["pods"], "verbs": ["get"]]])
     tokens.scenario.bind("reader", to: RBACScenario.group("team"))
@@ -52,7 +52,7 @@ import Testing
     #expect(path.json["status"] == ["allowed": false])
   }
 
-  @Test func `a review that says too little is invalid`() {
+  @Test func `an incomplete review is invalid`() {
     let nothing = access(nil, .init(name: "user", value: "u"))
     #expect(nothing.code == 422)
     #expect(
@@ -80,7 +80,7 @@ import Testing
     #expect(both.code == 422)
   }
 
-  @Test func `a local review is about its namespace`() {
+  @Test func `a local review applies to its namespace`() {
     let local = "namespaces/w/localsubjectaccessreviews"
     let user = JSONObject.Member(name: "user", value: "u")
     let kind = "LocalSubjectAccessReview"
@@ -94,7 +94,7 @@ import Testing
       ).code == 422)
   }
 
-  @Test func `rules of a namespace are told`() {
+  @Test func `a rules review lists the rules of a namespace`() {
     tokens.allowSelfReviews()
     tokens.scenario.role(
       "reader",
@@ -119,7 +119,7 @@ import Testing
     #expect(rules([:]).code == 400)
   }
 
-  @Test func `a token is reviewed`() {
+  @Test func `a TokenReview validates a token`() {
     func review(_ spec: JSONValue) -> APIResponse {
       harness.send(
         "POST", "/apis/authentication.k8s.io/v1/tokenreviews",
@@ -141,7 +141,7 @@ import Testing
         == ["vault"])
   }
 
-  @Test func `a token for another audience is told so`() {
+  @Test func `a TokenReview reports an audience mismatch`() {
     let spec: JSONValue = [
       "token": .string(tokens.token(["audiences": ["vault", "other"]])), "audiences": ["x"],
     ]
@@ -155,7 +155,7 @@ import Testing
         """)
   }
 
-  @Test func `one bearer asks about another's token`() {
+  @Test func `a token's bearer can review another token`() {
     tokens.scenario.clusterRole(
       "delegator",
       [
@@ -184,7 +184,9 @@ import Testing
     ("authentication.k8s.io", "SelfSubjectReview"),
     ("authentication.k8s.io", "TokenReview"),
   ])
-  func `are answered as the client accepts them`(group: String, kind: String) throws {
+  func `a review is returned in the format that the client accepts`(group: String, kind: String)
+    throws
+  {
     let specs: [String: JSONValue] = [
       "SelfSubjectAccessReview": [
         "resourceAttributes": ["verb": "get", "resource": "pods", "namespace": "w"]
@@ -229,14 +231,14 @@ import Testing
     #expect(none.code == 406)
   }
 
-  @Test func `other methods are not allowed`() {
+  @Test func `methods other than POST are not allowed`() {
     #expect(harness.send("GET", "\(Self.authorization)/subjectaccessreviews").code == 405)
     #expect(
       harness.send("GET", "/api/v1/namespaces/w/serviceaccounts/robot/token").code == 405)
     #expect(harness.send("POST", "\(Self.authorization)/nonsense").code == 404)
   }
 
-  @Test func `bodies that are no reviews are refused`() {
+  @Test func `a body that is not a review is rejected`() {
     let bodies: [JSONValue] = [[], 1, ["kind": "Pod"], ["spec": []], ["spec": ["token": 1]]]
     for body in bodies {
       #expect(
@@ -246,11 +248,11 @@ import Testing
   }
 }
 
-@Suite struct `Tokens are asked for` {
+@Suite struct `Token requests` {
   private let tokens = TokenScenario()
   private var harness: APIHarness { tokens.harness }
 
-  @Test func `with the defaults of Kubernetes`() throws {
+  @Test func `a token request gets Kubernetes' defaults`() throws {
     let response = tokens.request([:])
     #expect(response.code == 201)
     let spec = response.json["spec"]
@@ -269,7 +271,7 @@ import Testing
     #expect(claims["kubernetes.io"]?["serviceaccount"]?["name"] == "robot")
   }
 
-  @Test func `with bounds on their life`() {
+  @Test func `a token's lifetime must be within the limits`() {
     let short = tokens.request(["expirationSeconds": 5])
     #expect(short.code == 422)
     #expect(
@@ -286,7 +288,7 @@ import Testing
     #expect(tokens.request(["expirationSeconds": 9_223_372_036_854_775_807]).code == 422)
   }
 
-  @Test func `only for what is there`() {
+  @Test func `a token is issued only for objects that exist`() {
     let account = tokens.request([:], for: "zz")
     #expect(account.code == 404)
     #expect(account.json["message"] == #"serviceaccounts "zz" not found"#)
@@ -301,7 +303,7 @@ import Testing
     #expect(map.json["message"] == "cannot bind token to object of type /v1, Kind=ConfigMap")
   }
 
-  @Test func `bound to an object they end with it`() throws {
+  @Test func `a bound token is invalidated when its object is deleted`() throws {
     tokens.allowSelfReviews()
     tokens.scenario.create(
       "/api/v1/namespaces/w/secrets", ["kind": "Secret", "metadata": ["name": "s"]])

@@ -4,9 +4,9 @@ import Testing
 
 @testable import APIServerCore
 
-@Suite struct `Admission on every road` {
+@Suite struct `Admission on every write path` {
   @Test(arguments: AdmissionCase.all)
-  func `answers a user, a controller and a command alike`(_ admission: AdmissionCase) throws {
+  func `a user, a controller and a command get the same result`(_ admission: AdmissionCase) throws {
     for writePath in AdmissionPath.allCases {
       var cluster = AdmissionCluster(admission.state)
       let before = cluster.stored(admission.object)
@@ -32,7 +32,7 @@ import Testing
 
   /// Compares all fields, not only those that a case names.
   @Test(arguments: AdmissionCase.all)
-  func `leaves the same object, and the same quotas`(_ admission: AdmissionCase) {
+  func `every write path produces the same object and quota usage`(_ admission: AdmissionCase) {
     var outcomes: [AdmissionOutcome] = []
     var quotas: [[JSONValue?]] = []
     for writePath in AdmissionPath.allCases {
@@ -44,7 +44,7 @@ import Testing
     #expect(quotas.allSatisfy { $0 == quotas[0] })
   }
 
-  @Test func `a user is told whom the refusal is about`() throws {
+  @Test func `a rejection names the rejected object`() throws {
     let cluster = AdmissionCluster([AdmissionObjects.quota(["pods": "0"])])
     let response = cluster.harness.send(
       "POST", "/api/v1/namespaces/v/pods", body: AdmissionObjects.pod())

@@ -34,7 +34,7 @@ import Testing
     CRDCluster.object("Hk", "h", ["spec": spec])
   }
 
-  @Test func `shows the definition, a Scale and a status as Kubernetes did`() throws {
+  @Test func `webhooks see the CRD, a Scale and a status as in Kubernetes`() throws {
     scenario.validating(Scenario.webhook(["rules": Scenario.rules("*", "hks/*")]))
     let scale: JSONValue = [
       "specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.replicas",
@@ -52,7 +52,7 @@ import Testing
     #expect(scenario.calls.map { Reviews.trimmed($0.request) } == [recorded])
   }
 
-  @Test func `prunes and defaults what a patch has added`() {
+  @Test func `fields that a webhook's patch adds are pruned and defaulted`() {
     let inner: JSONValue = [
       "type": "object", "properties": ["n": ["type": "integer", "default": 3]],
     ]
@@ -69,7 +69,7 @@ import Testing
       ("labels", ["a": 1]), ("finalizers", "f"), ("ownerReferences", [["controller": "yes"]]),
       ("managedFields", [["time": "never"]]),
     ] as [(String, JSONValue)])
-  func `refuses a patch whose metadata cannot be decoded`(field: String, value: JSONValue) {
+  func `a patch whose metadata cannot be decoded is rejected`(field: String, value: JSONValue) {
     define(CRDCluster.version("v1"))
     scenario.mutating(Scenario.webhook(["rules": Scenario.rules("hks")]))
     scenario.respond = { _, _ in
@@ -79,7 +79,7 @@ import Testing
     #expect(scenario.send("GET", Self.path + "/h").code == 404)
   }
 
-  @Test func `takes them as params`() {
+  @Test func `a policy can use custom objects as params`() {
     define(CRDCluster.version("v1"))
     scenario.create(Self.path, Self.object(["max": 1]))
     scenario.enforce(
@@ -92,7 +92,7 @@ import Testing
     #expect(scenario.createMap().code == 201)
   }
 
-  @Test func `has them converted for a webhook that speaks another version, and back`() {
+  @Test func `objects are converted to and from the version that a webhook requests`() {
     let client: JSONValue = ["url": "https://127.0.0.1:9443/convert"]
     define(
       CRDCluster.version("v1"), CRDCluster.version("v2", storage: false),
@@ -127,7 +127,7 @@ import Testing
     #expect(scenario.calls.dropFirst().first?.request["object"]?["spec"] == ["new": "sent"])
   }
 
-  @Test func `is asked for by reconcilers as for any kind`() throws {
+  @Test func `reconcilers delegate admission of custom objects like any other kind`() throws {
     define(CRDCluster.version("v1", ["subresources": ["status": [:]]]))
     scenario.create(Self.path, Self.object([:]))
     scenario.validating(Scenario.webhook(["rules": Scenario.rules("hks/*")]))

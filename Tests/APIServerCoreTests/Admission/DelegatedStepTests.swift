@@ -8,7 +8,7 @@ import Testing
 
 @testable import APIServerCore
 
-@Suite struct `Steps that an API server admits for others` {
+@Suite struct `Delegated admission of steps` {
   private typealias Scenario = WebhookScenario
   private let scenario: Scenario
   private static let manager = ClientCertificate(
@@ -49,7 +49,7 @@ import Testing
     if case .rejected(let rejection) = outcome { rejection.code } else { 200 }
   }
 
-  @Test func `give the Txn that the writer would have made, and write nothing`() throws {
+  @Test func `the server returns the Txn that the writer would build and writes nothing`() throws {
     let pod = try pod()
     var deletion = DeleteOptions(gracePeriodSeconds: 3, propagation: .foreground)
     deletion.disruption = Disruption(reason: "Why", message: "because")
@@ -77,7 +77,7 @@ import Testing
     #expect(users == Array(repeating: "system:serviceaccount:kube-system:job-controller", count: 4))
   }
 
-  @Test func `carry a webhook's denial`() {
+  @Test func `a webhook's denial is returned to the writer`() {
     scenario.respond = { _, _ in ["allowed": false, "status": ["code": 403, "message": "no"]] }
     guard case .rejected(let rejection) = delegate(Self.map) else {
       Issue.record("the step is not rejected")
@@ -86,14 +86,14 @@ import Testing
     #expect(rejection.code == 403 && rejection.message.hasSuffix("denied the request: no"))
   }
 
-  @Test func `are outdated once their object has changed, and shown to no webhook then`() throws {
+  @Test func `a step whose object has changed is outdated and is sent to no webhook`() throws {
     let old = try pod()
     scenario.send(
       "PATCH", Scenario.pods + "/p", ["metadata": ["labels": ["a": "b"]]], fields: Scenario.merge)
     #expect(delegate(.bind(pod: old, node: "n1")) == .outdated && scenario.calls.count == 1)
   }
 
-  @Test func `are for the control plane only, and for a scheduler only of its kinds`() throws {
+  @Test func `only the control plane may delegate, and the scheduler only for its kinds`() throws {
     let codes = [.alice, Self.scheduler, Self.manager, .administrator].map {
       code(delegate(Self.map, as: $0))
     }
@@ -102,7 +102,7 @@ import Testing
     #expect(scenario.calls.last?.request["userInfo"]?["username"] == "system:kube-scheduler")
   }
 
-  @Test func `that no writer would send are refused`() throws {
+  @Test func `malformed steps are rejected`() throws {
     let revision = JSONValue.number(try pod().modRevision)
     func intent(_ verb: JSONValue, _ key: JSONValue = "/registry/pods/default/p") -> JSONValue {
       ["verb": verb, "key": key, "revision": revision, "value": [:]]

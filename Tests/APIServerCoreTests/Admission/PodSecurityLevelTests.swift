@@ -54,7 +54,7 @@ import Testing
   }
 
   @Test(arguments: AdmissionPath.allCases)
-  func `refuses a pod on each road`(writePath: AdmissionPath) throws {
+  func `a violating pod is rejected on every write path`(writePath: AdmissionPath) throws {
     var cluster = AdmissionCluster([])
     label(cluster, ["enforce": "baseline"])
     #expect(
@@ -65,7 +65,7 @@ import Testing
             + "host namespaces (hostPID=true)"))
   }
 
-  @Test func `names all that the baseline level forbids`() throws {
+  @Test func `the error lists everything that the baseline level forbids`() throws {
     let spec = """
       hostIPC: true, volumes: [{name: h, hostPath: {path: /}}],
       securityContext: {seccompProfile: {type: Unconfined}, seLinuxOptions: {type: spc_t},
@@ -92,7 +92,7 @@ import Testing
     #expect(try violations(Self.plain, "baseline") == nil)
   }
 
-  @Test func `names all that the restricted level demands`() throws {
+  @Test func `the error lists everything that the restricted level requires`() throws {
     let spec = "volumes: [{name: h, hostPath: {path: /}}], securityContext: {runAsUser: 0}, "
     let expected = [
       #"allowPrivilegeEscalation != false (container "c" must set "#
@@ -108,7 +108,7 @@ import Testing
     #expect(try violations(Self.confined, "restricted") == nil)
   }
 
-  @Test func `judges by the version in the label`() throws {
+  @Test func `the version label selects the policy version`() throws {
     let sysctl =
       "securityContext: {sysctls: [{name: net.ipv4.tcp_rmem, value: '1'}]}, \(Self.plain)"
     #expect(try violations(sysctl, "baseline", "v1.31") == "forbidden sysctls (net.ipv4.tcp_rmem)")
@@ -118,7 +118,7 @@ import Testing
     #expect(try violations(windows, "restricted", "v1.25") == nil)
   }
 
-  @Test func `refuses a label that names no level or version`() {
+  @Test func `a label with an invalid level or version is rejected`() {
     let response = label(AdmissionCluster([]), ["enforce": "strict", "warn-version": "1.30"])
     #expect(
       response.json["message"]?.string
@@ -128,7 +128,7 @@ import Testing
         + #"must be "latest" or "v1.x"]"#)
   }
 
-  @Test func `warns of the pods that a stricter level finds, and lets them change`() throws {
+  @Test func `a stricter level warns about existing pods and still allows updating them`() throws {
     let cluster = AdmissionCluster(
       try [pod(Self.onHost, name: "b"), pod(Self.onHost, name: "a"), pod(Self.plain)])
     #expect(
@@ -153,7 +153,7 @@ import Testing
   }
 
   @Test(arguments: ["enforce", "warn"])
-  func `warns of a workload's template, and stores it`(mode: String) throws {
+  func `a violating workload template gets a warning and is stored`(mode: String) throws {
     let cluster = AdmissionCluster([])
     label(cluster, [mode: "baseline"])
     let job = """

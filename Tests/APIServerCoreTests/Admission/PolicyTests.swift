@@ -17,7 +17,7 @@ import Testing
       Scenario.merged(["validations": [["expression": .string(expression)]]], more), binding)
   }
 
-  @Test func `act from their binding's creation to its deletion, and never on themselves`() {
+  @Test func `a policy applies while its binding exists and never to policies themselves`() {
     scenario.policy([
       "matchConstraints": ["resourceRules": Scenario.rules("*/*")],
       "validations": [["expression": "false"]],
@@ -30,7 +30,7 @@ import Testing
     #expect(scenario.createMap().code == 201)
   }
 
-  @Test func `see the request, the namespace and both objects`() {
+  @Test func `expressions can read the request, the namespace and both objects`() {
     scenario.createMap()
     require(
       """
@@ -48,7 +48,7 @@ import Testing
       [code("?dryRun=All", "w"), code("?dryRun=All", "x"), code("", "w")] == [200, 422, 422])
   }
 
-  @Test func `ask the authorizer about the user and about service accounts`() {
+  @Test func `expressions can query the authorizer for the user and for service accounts`() {
     let rbac = "/apis/rbac.authorization.k8s.io/v1/namespaces/default"
     let grants: [(String, String, JSONValue)] = [
       ("writers", "create", ["kind": "User", "name": "alice"]),
@@ -78,7 +78,7 @@ import Testing
     #expect(codes == [422, 201] && scenario.createMap().code == 201)
   }
 
-  @Test func `a variable's error counts only where the evaluation gets to it`() {
+  @Test func `a variable's error counts only if the variable is evaluated`() {
     require(
       "object.metadata.name == 'spared' || variables.bad == 1",
       ["variables": [["name": "bad", "expression": "object.data.nope"]]])
@@ -107,7 +107,7 @@ import Testing
     #expect(scenario.createMap().json["message"]?.string?.contains("failed expression") == true)
   }
 
-  @Test func `an expression that costs too much is stopped`() {
+  @Test func `an expression that exceeds the cost limit is stopped`() {
     let costly = "object.data.k.split('').all(a, object.data.k.split('').all(b, a == b))"
     require(costly)
     let large = Scenario.map(data: ["k": .string(String(repeating: "a", count: 5000))])
@@ -116,7 +116,7 @@ import Testing
     #expect(scenario.createMap().code == 201)
   }
 
-  @Test func `a binding narrows by namespace, by name and by exclusion`() {
+  @Test func `a binding can select by namespace, by name and by exclusion`() {
     scenario.create(
       "/api/v1/namespaces", ["metadata": ["name": "strict", "labels": ["level": "high"]]])
     let excluded = Scenario.merged(
@@ -131,7 +131,7 @@ import Testing
     #expect(codes == [422, 201] && scenario.createMap().code == 201)
   }
 
-  @Test func `judge what webhooks have made of the object, and spare validating ones the call`() {
+  @Test func `policies run after mutating webhooks and before validating webhooks`() {
     scenario.mutating(Scenario.webhook(path: "/change"))
     scenario.validating(Scenario.webhook())
     scenario.respond = { _, _ in Scenario.patching(["op": "add", "path": "/data/k", "value": "w"]) }

@@ -21,7 +21,7 @@ private func isWrite(_ call: StoreCall) -> Bool {
 }
 
 /// Concurrent writers on the key space of a real store.
-@Suite struct `The last of a quota` {
+@Suite struct `Races for the last unit of a quota` {
   private static let full =
     "is forbidden: exceeded quota: q, requested: pods=1, used: pods=1, limited: pods=1"
 
@@ -34,7 +34,7 @@ private func isWrite(_ call: StoreCall) -> Bool {
   }
 
   @Test(arguments: [false, true])
-  func `goes to one of two servers, and the other tells its user`(isStale: Bool) {
+  func `one of two servers wins and the other rejects its request`(isStale: Bool) {
     let (cluster, late, early) = cluster()
     late.holds = isWrite
     let id = late.begin("POST", pods, body: pod("x"))
@@ -53,7 +53,7 @@ private func isWrite(_ call: StoreCall) -> Bool {
     #expect(cluster.view.objects(.pod).map(\.meta.name) == ["y"])
   }
 
-  @Test func `goes to a user, and the controller's Txn is refused`() {
+  @Test func `a user wins and the controller's Txn fails`() {
     var (cluster, server, _) = cluster()
     let view = cluster.view
     #expect(server.send("POST", pods, body: pod("y")).code == 201)
@@ -67,7 +67,7 @@ private func isWrite(_ call: StoreCall) -> Bool {
         == .rejected(code: 403, reason: "Forbidden", message: #"pods "x" "# + Self.full))
   }
 
-  @Test func `goes to a controller, and the user is told`() {
+  @Test func `a controller wins and the user's request is rejected`() {
     var (cluster, server, _) = cluster()
     server.holds = isWrite
     let id = server.begin("POST", pods, body: pod("x"))
@@ -76,7 +76,7 @@ private func isWrite(_ call: StoreCall) -> Bool {
     #expect(server.responses[id]?.json["message"] == .string(#"pods "x" "# + Self.full))
   }
 
-  @Test func `is free again when what took it is gone`() {
+  @Test func `quota is released when the object that used it is deleted`() {
     var (cluster, server, other) = cluster()
     #expect(server.send("POST", pods, body: pod("x")).code == 201)
     #expect(other.send("POST", pods, body: pod("y")).code == 403)
@@ -90,7 +90,7 @@ private func isWrite(_ call: StoreCall) -> Bool {
   /// Uses two quotas, one of which applies to only some pods, two servers whose views and writes
   /// lag at random, and a controller that plans from a stale view.
   @Test(arguments: UInt64(1)...16)
-  func `is never given twice`(seed: UInt64) {
+  func `concurrent writers never exceed a quota`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var cluster = AdmissionCluster(
       [
@@ -159,7 +159,7 @@ private func isWrite(_ call: StoreCall) -> Bool {
 /// All quotas that apply to one object change in one revision.
 @Suite struct `Watches of quotas` {
   /// A client that disconnected between the two events knows the revision, but has not seen both.
-  @Test func `that resume where several changed are told all of them`() {
+  @Test func `a watch that resumes at a revision of several quotas receives all of them`() {
     let cluster = AdmissionCluster([
       AdmissionObjects.quota(named: "a", ["pods": "2"]),
       AdmissionObjects.quota(named: "b", ["pods": "4"]),
@@ -182,7 +182,7 @@ private func isWrite(_ call: StoreCall) -> Bool {
     #expect(events(after: charged + 1, quotas) == [])
   }
 
-  @Test func `that resume behind a change of one are told nothing again`() {
+  @Test func `a watch that resumes at a revision of one quota does not receive it again`() {
     let cluster = AdmissionCluster([AdmissionObjects.quota(named: "a", ["pods": "2"])])
     #expect(cluster.harness.send("POST", pods, body: pod("x")).code == 201)
     let charged = cluster.harness.store.revision
@@ -193,7 +193,7 @@ private func isWrite(_ call: StoreCall) -> Bool {
   }
 
   /// Such a server has seen neither change, and the earlier revisions are compacted.
-  @Test func `at a server that began there are told all of them`() {
+  @Test func `a server that started at that revision also sends all of its quotas`() {
     let cluster = AdmissionCluster([
       AdmissionObjects.quota(named: "a", ["pods": "2"]),
       AdmissionObjects.quota(named: "b", ["pods": "4"]),

@@ -178,13 +178,13 @@ import Testing
     }
   }
 
-  @Test func `a denial is the recorded Status`() throws {
+  @Test func `a denial matches the recorded Status`() throws {
     let response = Self.create(Self.failing(["message": "said so"]))(try Scenario())
     let page = try String(decoding: RecordedTable.data("extensions.md"), as: UTF8.self)
     #expect(response.code == 422 && page.contains("\n\(response.body.text)\n"))
   }
 
-  @Test func `the audit log has a binding's first failure, and annotations that are not null`()
+  @Test func `the audit log has a binding's first failure and the non-null annotations`()
     throws
   {
     let scenario = try Scenario()
@@ -207,7 +207,7 @@ import Testing
     #expect(scenario.annotations["p/who"] == "user admin" && scenario.annotations["p/none"] == nil)
   }
 
-  @Test func `of 22 long warnings 16 come, each cut to 256 characters`() throws {
+  @Test func `22 long warnings are reduced to 16 of 256 characters each`() throws {
     let scenario = try Scenario()
     let validations = (10..<32).map { number -> JSONValue in
       ["expression": "false", "message": .string("\(number)" + String(repeating: "w", count: 300))]

@@ -73,7 +73,7 @@ import Testing
     return trimmed(try JSONValue(parsing: Bytes(String(lines[position + 1]))))
   }
 
-  @Test func `are the recorded ones`() throws {
+  @Test func `reviews match the recorded ones`() throws {
     scenario.createMap()
     let reviews = [
       "create, dryRun=All": review("POST", Scenario.maps + "?dryRun=All", Scenario.map("c2")),
@@ -94,8 +94,7 @@ import Testing
     try expectQuotes(of: "delete", in: deletion)
   }
 
-  @Test func `are posted with Kubernetes' fields, and show the object as it is then stored`() throws
-  {
+  @Test func `a review has Kubernetes' headers and shows the object as it is then stored`() throws {
     let created = scenario.send("POST", Scenario.maps, ["metadata": ["generateName": "g-"]]).json
     let (call, request) = try #require(scenario.calls.first)
     try expectQuotes(of: "create with generateName", in: request)
@@ -116,7 +115,7 @@ import Testing
     #expect(request["options"] == ["kind": "CreateOptions", "apiVersion": "meta.k8s.io/v1"])
   }
 
-  @Test func `tell of a patch as of an update, also if it changes nothing`() throws {
+  @Test func `a patch is reviewed as an update even if it changes nothing`() throws {
     scenario.createMap()
     let request = review("PATCH", Scenario.maps + "/c", [:])
     #expect(request["operation"] == "UPDATE" && request["options"]?["kind"] == "UpdateOptions")
@@ -124,7 +123,7 @@ import Testing
     try expectQuotes(of: "any patch", in: request)
   }
 
-  @Test func `tell of an apply that creates as of a creation`() throws {
+  @Test func `an apply that creates an object is reviewed as a create`() throws {
     scenario.send(
       "PATCH", Scenario.maps + "/c?fieldManager=m",
       Scenario.merged(Scenario.map(), ["apiVersion": "v1", "kind": "ConfigMap"]),
@@ -134,7 +133,7 @@ import Testing
   }
 
   @Test(arguments: ["", "?dryRun=All"])
-  func `tell once of each object of a deleted collection, without its name`(query: String) throws {
+  func `deleting a collection sends one review per object, without a name`(query: String) throws {
     scenario.create(Scenario.maps, ["metadata": ["name": "a", "finalizers": ["e.example/hold"]]])
     scenario.createMap()
     #expect(scenario.send("DELETE", Scenario.maps + query).code == 200)
@@ -145,7 +144,7 @@ import Testing
     try expectQuotes(of: "deletecollection", in: scenario.calls.first?.request)
   }
 
-  @Test func `show a status with the spec that is stored`() throws {
+  @Test func `a status review shows the stored spec`() throws {
     let patch: JSONValue = ["spec": ["replicas": 7], "status": ["replicas": 2]]
     let request = review("PATCH", Self.deployments + "/d/status", patch)
     try expectQuotes(of: "/status", in: request)
@@ -155,7 +154,7 @@ import Testing
     )
   }
 
-  @Test func `show bindings, evictions and tokens as what is posted`() throws {
+  @Test func `bindings, evictions and token requests are reviewed as posted`() throws {
     scenario.create("/api/v1/namespaces/default/serviceaccounts", ["metadata": ["name": "p"]])
     let named: JSONValue = ["metadata": ["name": "p"]]
     let posts: [(String, JSONValue, group: JSONValue, kind: JSONValue)] = [
@@ -173,19 +172,19 @@ import Testing
     #expect(scenario.calls.first?.request["object"]?["spec"]?["expirationSeconds"] == 3600)
   }
 
-  @Test func `show a connection by its options`() throws {
+  @Test func `a connection is reviewed as its options object`() throws {
     let request = review("POST", Scenario.pods + "/p/exec?command=ls&stdout=true")
     try expectQuotes(of: "pods/exec", in: request)
     #expect(request["kind"] == ["group": "", "version": "v1", "kind": "PodExecOptions"])
   }
 
-  @Test func `put a namespace into itself`() throws {
+  @Test func `a Namespace's review has its own name as the namespace`() throws {
     let request = review("POST", "/api/v1/namespaces", ["metadata": ["name": "n"]])
     #expect(request["namespace"] == "n")
     try expectQuotes(of: "namespace", in: request)
   }
 
-  @Test func `are in the version that the rules name, and a patch is converted back`() throws {
+  @Test func `a review uses the version in the rules and its patch is converted back`() throws {
     scenario.mutating(
       Scenario.webhook(
         ["rules": Scenario.rules("horizontalpodautoscalers", versions: ["v1"])], path: "/v1"),
@@ -222,8 +221,7 @@ import Testing
     )
   }
 
-  @Test func `come for events, leases and reviews, and not for reads or for admission's own kinds`()
-  {
+  @Test func `events, leases and reviews are reviewed, but not reads or admission kinds`() {
     let event: JSONValue = ["metadata": ["name": "e"], "involvedObject": ["namespace": "default"]]
     _ = review("POST", "/api/v1/namespaces/default/events", event)
     _ = review(

@@ -23,7 +23,7 @@ import Testing
   }
 
   @Test(arguments: [("IfNeeded", true), ("IfNeeded", false), ("Never", true)])
-  func `mutate in the order of their configurations, and again only if needed`(
+  func `mutating webhooks run in configuration order and are reinvoked only if needed`(
     policy: String, isChangedLater: Bool
   ) {
     scenario.mutating(Self.named("b"), as: "second")
@@ -43,7 +43,7 @@ import Testing
   }
 
   // The expected responses of the next three tests come from kube-apiserver 1.33.
-  @Test func `may patch the empty members that Go always writes`() {
+  @Test func `a webhook may patch the empty members that Go always writes`() {
     let pods: JSONValue = ["rules": Scenario.rules("pods")]
     scenario.mutating(Self.named("a", pods), Self.named("b", pods))
     scenario.respond = { path, _ in
@@ -60,7 +60,7 @@ import Testing
     #expect(pod["spec"]?["containers"]?[0]?["resources"]?["limits"] == ["cpu": "1"])
   }
 
-  @Test func `may change the prefix of a generated name`() {
+  @Test func `a webhook may change the prefix of a generated name`() {
     scenario.mutating(Self.named("a"))
     scenario.respond = { _, _ in Self.adding("/metadata/generateName", "team-") }
     let created = scenario.send("POST", Scenario.maps, ["metadata": ["generateName": "m-"]]).json
@@ -68,7 +68,7 @@ import Testing
     #expect(scenario.createMap().json["metadata"]?["name"] == "c")
   }
 
-  @Test func `may rename a job, whose pods then bear the new name`() {
+  @Test func `a webhook may rename a Job, and its pods get the new name`() {
     scenario.mutating(Self.named("a", ["rules": Scenario.rules("jobs")]))
     scenario.respond = { _, _ in Self.adding("/metadata/name", "team-j") }
     let spec = Scenario.merged(Scenario.pod["spec"] ?? .null, ["restartPolicy": "Never"])
@@ -79,7 +79,7 @@ import Testing
     #expect(job["spec"]?["template"]?["metadata"]?["labels"]?["job-name"] == "team-j")
   }
 
-  @Test func `validate side by side, and the first refusal counts`() {
+  @Test func `validating webhooks run concurrently and the first denial is reported`() {
     scenario.validating(Self.named("a"), Self.named("b"), Self.named("c"))
     scenario.respond = { path, _ in ["allowed": .bool(path == "/a"), "warnings": [.string(path)]] }
     let response = scenario.createMap()
@@ -88,14 +88,14 @@ import Testing
     #expect(scenario.paths == ["/a", "/b", "/c"] && response.warningFields.count == 3)
   }
 
-  @Test func `are selected anew after each patch`() {
+  @Test func `webhooks are matched again after each patch`() {
     let selector: JSONValue = ["objectSelector": ["matchLabels": ["hook": "x"]]]
     scenario.mutating(Self.named("a", selector), Self.named("b", selector))
     scenario.respond = { _, _ in Self.adding("/metadata/labels", ["other": "y"]) }
     #expect(scenario.createMap().code == 201 && scenario.paths == ["/a"])
   }
 
-  @Test func `are selected by the namespace's labels, which for a namespace are its own`() {
+  @Test func `a namespace selector matches namespace labels, or a Namespace's own labels`() {
     let selector: JSONValue = ["matchLabels": ["on": "yes"]]
     scenario.validating(
       Scenario.webhook(["rules": Scenario.rules("*"), "namespaceSelector": selector]))
@@ -113,7 +113,7 @@ import Testing
     }
   }
 
-  @Test func `leave their traces in the audit log`() {
+  @Test func `webhook calls add annotations to the audit log`() {
     scenario.mutating(Scenario.webhook())
     scenario.validating(Self.named("open", ["failurePolicy": "Ignore"]))
     scenario.respond = { path, _ in
@@ -131,7 +131,7 @@ import Testing
     for (key, value) in expected { #expect(scenario.annotations[key] == value, "\(key)") }
   }
 
-  @Test func `speak v1beta1 if they ask for it, and need not echo the uid then`() {
+  @Test func `a webhook can request v1beta1 and then need not echo the uid`() {
     scenario.mutating(Scenario.webhook(["admissionReviewVersions": ["v2", "v1beta1", "v1"]]))
     let response = Scenario.merged(Self.adding("/data/a", "b"), ["patchType": .null])
     scenario.outcome = { _ in Scenario.jsonOutcome(["response": response]) }
@@ -155,7 +155,7 @@ import Testing
     _ = scenario.harness.store.execute(.txn(TxnRequest(success: [RequestOp(request: .put(put))])))
   }
 
-  @Test func `are not asked again after a refused Txn that leaves their review as it was`() {
+  @Test func `webhooks are not called again after a conflict that leaves the review unchanged`() {
     scenario.mutating(Self.named("a"))
     scenario.validating(Self.named("b"))
     let namespace = scenario.send("GET", "/api/v1/namespaces/default").json
@@ -171,7 +171,7 @@ import Testing
       })
   }
 
-  @Test func `are asked again after another writer has changed the object`() {
+  @Test func `webhooks are called again after another writer changes the object`() {
     let created = scenario.createMap().json
     scenario.validating(Scenario.webhook())
     let key = ObjectKey(.configMap, namespace: "default", name: "c")
@@ -197,7 +197,7 @@ import Testing
     #expect(side?["imagePullPolicy"] == "Always" && side?["resources"]?["limits"]?["cpu"] == "1")
   }
 
-  @Test func `a patch cannot move an object, choose its uid or reach past a subresource`() {
+  @Test func `a patch cannot move an object, set its uid or go beyond a subresource`() {
     scenario.create(Scenario.pods, Scenario.pod)
     scenario.mutating(Scenario.webhook(["rules": Scenario.rules("*/*")]))
     scenario.respond = { _, _ in Self.adding("/metadata/namespace", "kube-system") }
@@ -215,7 +215,7 @@ import Testing
     #expect(pod["status"]?["message"] == "seen" && pod["spec"]?["hostname"] == nil)
   }
 
-  @Test func `a patch changes a binding and a command`() {
+  @Test func `a patch can change a binding and an exec command`() {
     let status: JSONValue = [
       "addresses": [["type": "InternalIP", "address": "10.0.0.7"]],
       "daemonEndpoints": ["kubeletEndpoint": ["Port": 10_250]],
@@ -238,7 +238,7 @@ import Testing
 
   // MARK: - Services
 
-  @Test func `behind a Service are called at a ready endpoint, under the Service's name`() {
+  @Test func `a webhook Service is called at a ready endpoint under the Service's name`() {
     let base = "/api/v1/namespaces/default"
     let service: JSONValue = ["namespace": "default", "name": "hook", "path": "/a/b", "port": 8443]
     scenario.create(

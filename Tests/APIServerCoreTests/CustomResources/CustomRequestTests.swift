@@ -37,7 +37,7 @@ import Testing
       "Sub", versions: [Cluster.version("v1", ["subresources": ["status": [:], "scale": scale]])])
   }
 
-  @Test func `are refused as recorded`() throws {
+  @Test func `invalid requests are rejected as recorded`() throws {
     var rows = try RecordedResponses(section: 3, from: "update without resourceVersion")
     let big = objs + "/big"
     let created = cluster.create("Obj", "big").json
@@ -101,7 +101,7 @@ import Testing
       cluster.patch(objs + "/held", ["metadata": ["finalizers": ["a.b/c", "d.e/f"]]]))
   }
 
-  @Test func `in protobuf are refused with 415, and their metadata is served in it`() throws {
+  @Test func `protobuf bodies get a 415, but metadata is served as protobuf`() throws {
     let type: Bytes = "application/vnd.kubernetes.protobuf"
     #expect(try cluster.post(objs, text: "k8s\0", type: type).code == 415)
     cluster.create("Obj", "a")
@@ -112,7 +112,7 @@ import Testing
     #expect(partial.fields["content-type"] == type)
   }
 
-  @Test func `have their members in the order of their names, wherever they are answered`() {
+  @Test func `fields are sorted by name in every response`() {
     let watch = harness.begin("GET", subs + "?watch=true")
     let created = cluster.create("Sub", "a", ["spec": ["b": 1, "a": 2], "data": ["uid": "x"]]).json
     let list = cluster.get(subs).json
@@ -132,7 +132,7 @@ import Testing
       type: "apply-patch+yaml")
   }
 
-  @Test func `are applied by their sets and list maps as recorded`() throws {
+  @Test func `server-side apply merges sets and list maps as recorded`() throws {
     var rows = try RecordedResponses(section: 4)
     let first = apply(
       "m1", ["set": ["a", "b"], "map": [["k": "x", "v": "1"]], "ar": ["a"], "i": 1])
@@ -171,7 +171,7 @@ import Testing
         == #"Apply failed with 1 conflict: conflict with "upd" using e.example/v1: .spec.i"#)
   }
 
-  @Test func `keep their status apart, and count every other change`() {
+  @Test func `the status is written separately and other changes increase the generation`() {
     let a = subs + "/a"
     #expect(cluster.create("Sub", "a", ["spec": [:], "status": ["x": 1]]).json["status"] == nil)
     let all: JSONValue = ["metadata": ["labels": ["a": "b"]], "other": 1, "status": ["x": 2]]
@@ -188,7 +188,7 @@ import Testing
     #expect(plain["status"] == ["x": 1] && plain["metadata"]?["generation"] == 2)
   }
 
-  @Test func `scale as recorded`() throws {
+  @Test func `the scale subresource responds as recorded`() throws {
     var rows = try RecordedResponses(section: 5)
     let scale = subs + "/a/scale"
     cluster.create("Sub", "a", ["spec": [:]])
@@ -211,7 +211,7 @@ import Testing
     rows.finish()
   }
 
-  @Test func `have the cells that were recorded`() throws {
+  @Test func `table cells match the recorded ones`() throws {
     let fraction = try JSONValue(parsing: "1.5")
     let table: Bytes = "application/json;as=Table;g=meta.k8s.io;v=v1"
     // Each entry has the start of a row, and the columns that the row describes.
@@ -258,7 +258,7 @@ import Testing
     #expect(plain.map { [$0["name"], $0["type"]] } == [["Name", "string"], ["Age", "date"]])
   }
 
-  @Test func `are selected by the fields that their definition names`() {
+  @Test func `field selectors match the CRD's selectable fields`() {
     let schema = Cluster.schema(["color": ["type": "string"], "a": ["type": "integer"]])
     let fields: JSONValue = [["jsonPath": ".spec.color"], ["jsonPath": ".spec.a"]]
     cluster.define(
@@ -278,7 +278,7 @@ import Testing
     #expect(frames.allSatisfy { $0["object"]?["spec"]?["a"] == 1 })
   }
 
-  @Test func `show a default that came after them, and a watch ends with the old schema`() {
+  @Test func `a default added later applies to existing objects and ends open watches`() {
     cluster.create("Obj", "a", ["spec": ["i": 1]])
     let watch = harness.begin("GET", objs + "?watch=true")
     let schema = Cluster.schema(["later": ["type": "string", "default": "x"]])

@@ -83,7 +83,7 @@ import Testing
     return Cluster.conditions(of: cluster.get(Self.autoscalers + "/h").json)
   }
 
-  @Test func `lets an autoscaler find its pods and set its size`() throws {
+  @Test func `an autoscaler finds the object's pods and sets its size`() throws {
     createPool()
     let conditions = try autoscale()
     #expect(conditions.first?.hasPrefix("AbleToScale True SucceededRescale") == true)
@@ -99,7 +99,9 @@ import Testing
       (WebhookScenario.merged(paths, ["labelSelectorPath": nil]), ["wanted": 3], "valid selector"),
       (paths, [:], #"the spec replicas field ".spec.size.wanted" does not exist"#),
     ] as [(JSONValue?, JSONValue, String)])
-  func `has an autoscaler tell what it lacks`(scale: JSONValue?, size: JSONValue, text: String)
+  func `an autoscaler reports what the scale subresource lacks`(
+    scale: JSONValue?, size: JSONValue, text: String
+  )
     throws
   {
     createPool(scale: scale, size: size)
@@ -130,7 +132,7 @@ import Testing
     return harness.send("POST", "\(Self.pods)/\(name)/eviction", body: eviction).code
   }
 
-  @Test func `tells a budget how many pods to expect, also after a change`() throws {
+  @Test func `a disruption budget gets its expected pod count, also after a change`() throws {
     createPool(size: ["wanted": 4])
     let reconciler = try createBudget()
     #expect(counts == [4, 3, 0] && evict("a") == 429)
@@ -140,7 +142,7 @@ import Testing
     #expect([evict("a"), evict("b")] == [201, 429])
   }
 
-  @Test func `is heeded by a budget as soon as the definition gains or loses it`() throws {
+  @Test func `a disruption budget reacts when the CRD gains or loses the subresource`() throws {
     createPool(scale: nil)
     let reconciler = try createBudget()
     let failure = [
@@ -158,7 +160,7 @@ import Testing
     #expect(Cluster.conditions(of: budget) == failure && evict("a") == 429)
   }
 
-  @Test func `has a budget allow nothing while the object names no size`() throws {
+  @Test func `a disruption budget allows no disruption while the object has no size`() throws {
     createPool(size: [:])
     let reconciler = try createBudget()
     #expect(

@@ -18,7 +18,7 @@ import Testing
       parsing: try #require(harness.store.keys(under: Bytes("/registry/\(path)")).first).value)
   }
 
-  @Test func `are ordered, deprecated and missing as recorded`() throws {
+  @Test func `version ordering, deprecation and missing versions match the recording`() throws {
     let names = ["v1alpha1", "zed", "v2", "v2beta1", "abc", "v10"]
     let versions = [
       Cluster.version("v1"), Cluster.version("v0", storage: false, ["served": false]),
@@ -52,7 +52,7 @@ import Testing
     rows.finish()
   }
 
-  @Test func `keep their webhook's authority when a placeholder is applied again`() {
+  @Test func `applying a placeholder again does not replace the webhook's CA bundle`() {
     func code(setting bundle: Bytes) -> JSONValue? {
       let client: JSONValue = [
         "url": "https://hook.test", "caBundle": .string(Base64.encode(bundle)),
@@ -68,7 +68,7 @@ import Testing
     #expect(["\n", authority, "\n", ""].map(code) == [nil, nil, 422, nil])
   }
 
-  @Test func `without a webhook lose what the storage version lacks, and migrate by an update`()
+  @Test func `without a webhook, the storage version prunes fields and an update migrates`()
     throws
   {
     let text: JSONValue = ["type": "string"]
@@ -142,7 +142,7 @@ import Testing
     return webhook
   }
 
-  @Test func `are converted by a webhook only where they differ`() throws {
+  @Test func `the webhook is called only if the versions differ`() throws {
     let webhook = defineConverted("Cv")
     let (v1, v2) = (Cluster.path("Cv"), Cluster.path("Cv", "e.example/v2"))
     cluster.create("Cv", "a", ["spec": ["a": "1"]])
@@ -165,7 +165,7 @@ import Testing
     #expect(deleted?.map { $0["spec"] } == [["b": "3"], ["b": "2"]])
   }
 
-  @Test func `are deleted by a field selector only if it selects them in that version`() {
+  @Test func `deletion by field selector matches fields in the requested version`() {
     let webhook = defineConverted("Cv")
     let (v1, v2) = (Cluster.path("Cv"), Cluster.path("Cv", "e.example/v2"))
     for number in 100..<250 {
@@ -178,7 +178,7 @@ import Testing
     #expect(cluster.get(v1).json["items"]?.array?.count == 148)
   }
 
-  @Test func `are converted in batches for lists and watches, in order`() {
+  @Test func `lists and watches convert objects in batches and in order`() {
     let webhook = defineConverted("Cv")
     let v2 = Cluster.path("Cv", "e.example/v2")
     let names = (100..<350).map { "\($0)" }
@@ -197,7 +197,7 @@ import Testing
     #expect(harness.frames(of: all).last?["type"] == "ERROR" && harness.server.ended.contains(all))
   }
 
-  @Test func `fail with their webhook as recorded`() throws {
+  @Test func `webhook failures are reported as recorded`() throws {
     var rows = try RecordedResponses(section: 12)
     let failing = defineConverted("Cf")
     failing.corrupt = { $0.with(["result": ["status": "Failed", "message": "cannot convert"]]) }
@@ -219,7 +219,7 @@ import Testing
     arguments: [
       ["name": "other"], ["labels": ["a b": "c"]], ["labels": ["a": 1]], ["uid": "other"],
     ] as [JSONValue])
-  func `refuse a webhook that spoils the metadata`(change: JSONValue) {
+  func `a webhook response that corrupts the metadata is rejected`(change: JSONValue) {
     let webhook = defineConverted("Cv")
     cluster.create("Cv", "a", ["spec": ["a": "1"]])
     webhook.corrupt = { response in

@@ -5,7 +5,7 @@ import Testing
 @testable import APIServerCore
 
 /// The notes of section 1 of `extensions.md`, and the documents of section 7.
-@Suite struct `A definition` {
+@Suite struct `The lifecycle of a CRD` {
   private typealias Cluster = CRDCluster
   private let cluster = CRDCluster()
   private static let established = [
@@ -13,7 +13,7 @@ import Testing
     "Established True InitialNamesAccepted the initial names have been accepted",
   ]
 
-  @Test func `is answered as created, and is established and served when the answer comes`() {
+  @Test func `a new CRD is established and served by the time its create returns`() {
     #expect(cluster.get(Cluster.path("Life")).code == 404)
     let created = cluster.define("Life")
     #expect(
@@ -34,7 +34,7 @@ import Testing
     #expect(cluster.create("Life", "a").code == 201)
   }
 
-  @Test func `is served by another server whose view lags behind`() {
+  @Test func `a new CRD is served by another server whose view lags`() {
     let other = cluster.harness.startServer()
     other.holdsDeliveries = true
     cluster.define("Life")
@@ -45,7 +45,7 @@ import Testing
     #expect(other.responses[id]?.code == 201)
   }
 
-  @Test func `has a changed schema enforced at once, also by a server that has not heard of it`() {
+  @Test func `a schema change is enforced immediately, even by a server that lags`() {
     let loose = Cluster.version("v1", Cluster.schema(["a": ["type": "string"]]))
     let tight = Cluster.version("v1", Cluster.schema(["a": ["type": "string", "maxLength": 1]]))
     cluster.define("Life", versions: [loose])
@@ -61,7 +61,7 @@ import Testing
     #expect(other.responses[id]?.code == 422)
   }
 
-  @Test func `that waits holds no name against a later one`() {
+  @Test func `a CRD with a name conflict reserves no names against a later one`() {
     cluster.define("Thing")
     cluster.define("Thing", names: ["plural": "waiting", "singular": "w", "listKind": "Free"])
     let accepted = cluster.definition("waiting.e.example")["status"]?["acceptedNames"]
@@ -70,7 +70,7 @@ import Testing
     #expect(cluster.conditions("frees.e.example") == Self.established)
   }
 
-  @Test func `that is established stays so when it asks for a name in use`() {
+  @Test func `an established CRD stays established when it requests a name in use`() {
     cluster.define("Life", names: ["shortNames": ["lf"]])
     cluster.define("Thing", names: ["shortNames": ["th"]])
     cluster.patch(
@@ -94,7 +94,9 @@ import Testing
       #"False UnapprovedAnnotation not approved: "unapproved, experimental-only""#
     ),
   ])
-  func `in a group of Kubernetes tells of its approval first`(text: String, condition: String) {
+  func `a CRD in a Kubernetes group has its approval condition first`(
+    text: String, condition: String
+  ) {
     cluster.define(
       "Life", group: "a.k8s.io",
       metadata: ["annotations": ["api-approved.kubernetes.io": .string(text)]])
@@ -103,7 +105,7 @@ import Testing
         == ["KubernetesAPIApprovalPolicyConformant " + condition] + Self.established)
   }
 
-  @Test func `without objects is gone when its DELETE is answered, and its watches end`() {
+  @Test func `deleting a CRD without objects removes it immediately and ends its watches`() {
     cluster.define("Life")
     let watch = cluster.harness.begin("GET", Cluster.path("Life") + "?watch=true")
     let response = cluster.harness.send("DELETE", Cluster.definitions + "/lifes.e.example").json
@@ -120,7 +122,7 @@ import Testing
     #expect(cluster.harness.frames(of: watch) == [])
   }
 
-  @Test func `that is terminating takes no new object, and serves the others`() {
+  @Test func `a terminating CRD rejects new objects and serves existing ones`() {
     cluster.define("Life")
     cluster.create("Life", "a")
     cluster.harness.send("DELETE", Cluster.definitions + "/lifes.e.example")
@@ -143,7 +145,7 @@ import Testing
   }
 
   @Test(arguments: ["Pod", "Service", "Event", "Status"])
-  func `may have the names of a kind that is built in`(kind: String) {
+  func `a CRD may use the names of a built-in kind`(kind: String) {
     cluster.define(kind)
     let spec: JSONValue = ["spec": ["containers": 3, "empty": ""]]
     #expect(cluster.create(kind, "a", spec).json["spec"] == spec["spec"])
@@ -154,7 +156,7 @@ import Testing
     }
   }
 
-  @Test func `is in discovery as Kubernetes words it`() throws {
+  @Test func `a CRD appears in discovery as in Kubernetes`() throws {
     let scale: JSONValue = [
       "specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.replicas",
     ]

@@ -5,7 +5,7 @@ import Testing
 
 /// Gateway API kinds use such a default to show that no controller has seen an object yet.
 @Suite struct `The default of a custom status` {
-  @Test func `is in the answer to a create, in a get and in a list`() {
+  @Test func `the default status is returned by create, get and list`() {
     let cluster = CRDCluster()
     let status: JSONValue = [
       "type": "object", "default": ["phase": "Pending"],

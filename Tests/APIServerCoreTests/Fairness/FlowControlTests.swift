@@ -60,7 +60,7 @@ import Testing
       "workload-low"
     ),
   ])
-  func `tells a client its schema and level`(
+  func `a response names the request's flow schema and priority level`(
     user: String, group: String, path: String, schema: String, level: String
   ) {
     func uid(_ path: String) -> String? {
@@ -74,7 +74,7 @@ import Testing
         == uid("prioritylevelconfigurations/\(level)") ?? "-")
   }
 
-  @Test func `a flood fills its own queues, and is refused beyond them`() {
+  @Test func `a flooding flow fills only its own queues and further requests are rejected`() {
     let server = heldServer(seats: 1)
     let flood = (0..<400).map { _ in server.begin("GET", Self.maps, user: .alice) }
     let rejected = flood.compactMap { server.responses[$0] }
@@ -95,7 +95,7 @@ import Testing
     #expect(metric("current_executing_requests", "global-default", of: server) == 0)
   }
 
-  @Test func `a level borrows what others lend, and they still have their own seats`() {
+  @Test func `a level borrows the seats that others lend, and they keep their own seats`() {
     let server = heldServer(seats: 245)
     for _ in 0..<200 { _ = server.begin("GET", Self.maps, user: .alice) }
     // The level owns 20 seats, and borrows 10 from node-high, 10 from system, and 20 and 90 from
@@ -105,7 +105,7 @@ import Testing
     #expect(metric("current_executing_requests", "system-nodes", of: server) == 30)
   }
 
-  @Test func `a request leaves its queue with its client, or after a quarter of its time`() {
+  @Test func `a queued request ends when its client leaves or after a quarter of its timeout`() {
     let server = heldServer(seats: 1)
     let ids = (0..<20).map { _ in server.begin("GET", Self.maps, user: .alice) }
     let waiting = metric("current_inqueue_requests", "global-default", of: server) ?? 0
@@ -117,7 +117,7 @@ import Testing
     #expect(server.responses.values.map(\.code) == Array(repeating: 429, count: waiting - 1))
   }
 
-  @Test func `a level without queues refuses at once`() {
+  @Test func `a level without queues rejects requests immediately`() {
     #expect(harness.send("DELETE", Self.group + "flowschemas/global-default").code == 200)
     let server = heldServer(seats: 1)
     let last = (0..<10).map { _ in server.begin("GET", Self.maps, user: .alice) }[9]
@@ -125,7 +125,7 @@ import Testing
     #expect(metric("current_inqueue_requests", "catch-all", of: server) == 0)
   }
 
-  @Test func `watches and clients that do not read keep no seats`() {
+  @Test func `watches and clients that do not read hold no seats`() {
     for number in 0..<300 {
       scenario.create(
         Self.maps, ["kind": "ConfigMap", "metadata": ["name": .string("m\(number)")]])
@@ -148,7 +148,7 @@ import Testing
     return effects
   }
 
-  @Test func `requests that wait for a webhook keep no seats`() {
+  @Test func `requests that wait for a webhook hold no seats`() {
     let hook: JSONValue = [
       "name": "slow.example.com", "clientConfig": ["url": "https://slow.example"],
       "admissionReviewVersions": ["v1"], "sideEffects": "None",
@@ -180,7 +180,7 @@ import Testing
     #expect(calls == 30)
   }
 
-  @Test func `few lists in protobuf are gathered at a time, and another flow's is next`() {
+  @Test func `few protobuf lists are buffered at a time and another flow's list goes next`() {
     let data: JSONValue = ["k": .string(String(repeating: "v", count: 1000))]
     for number in 0..<600 {
       scenario.create(
@@ -210,7 +210,7 @@ import Testing
   }
 
   @Test(arguments: [maps + "?watch=1&resourceVersion=0", "/openapi/v3/api/v1"])
-  func `initial events and OpenAPI documents go to one client in a turn`(path: String) {
+  func `initial events and OpenAPI documents go to one client per iteration`(path: String) {
     for number in 0..<100 {
       scenario.create(
         Self.maps, ["kind": "ConfigMap", "metadata": ["name": .string("m\(number)")]])
@@ -233,7 +233,7 @@ import Testing
   }
 
   @Test(arguments: [ClientCertificate.alice, .administrator])
-  func `among 500 lists, probes and leaders are answered at once and nodes next`(
+  func `among 500 lists, probes and leader election are served first and nodes next`(
     lister: ClientCertificate
   ) {
     for number in 0..<300 {

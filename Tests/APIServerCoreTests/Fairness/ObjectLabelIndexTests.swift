@@ -6,7 +6,7 @@ import Testing
 
 @testable import APIServerCore
 
-@Suite struct `The index of labels` {
+@Suite struct `The label index` {
   private func scope(_ selector: String, in namespace: String? = nil) throws -> ObjectScope {
     ObjectScope(
       .configMap, namespace: namespace, ObjectSelector(labels: try LabelSelector(parsing: selector))
@@ -21,7 +21,7 @@ import Testing
       createRevision: 1, modRevision: revision)
   }
 
-  @Test func `finds what a scan finds, while objects change during and after its filling`() throws {
+  @Test func `the index matches a scan while objects change during and after indexing`() throws {
     var random = PRNG(seed: 19)
     func value() -> String? { random.below(10) == 0 ? nil : "a\(random.below(20))" }
     var view = ClusterView((0..<2000).map { object($0, value()) })
@@ -45,7 +45,7 @@ import Testing
     #expect(index.candidates(of: try scope("app!=a1")) == nil)
   }
 
-  @Test func `is made by a list among many, whose pages are the same with it and without`() throws {
+  @Test func `a list over many objects builds the index and its pages stay the same`() throws {
     let scenario = RBACScenario()
     let maps = "/api/v1/namespaces/w/configmaps"
     for number in 1000..<1600 {

@@ -24,20 +24,20 @@ import Testing
     return sharing
   }
 
-  @Test func `gives levels slices by their shares, however many requests they have`() {
+  @Test func `levels get slices in proportion to their shares, regardless of request count`() {
     let many = TimeSharing.Claim(level: "many", weight: 10, flow: 0)
     let claims = [.init(level: "one", weight: 30, flow: 0)] + Array(repeating: many, count: 99)
     var sharing = sharing(claims)
     #expect((299...301).contains(runIterations(400, claims, &sharing).count { $0 == 0 }))
   }
 
-  @Test func `serves the flows of a level in turn, and the requests of a flow in turn`() {
+  @Test func `flows in a level and requests in a flow are served round-robin`() {
     let claims = [1, 1, 1, 2].map { TimeSharing.Claim(level: "l", weight: 1, flow: $0) }
     var sharing = sharing(claims)
     #expect(runIterations(8, claims, &sharing) == [0, 3, 1, 3, 2, 3, 0, 3])
   }
 
-  @Test func `serves a level that was idle next, and gives it no credit for that time`() {
+  @Test func `a level that was idle is served next but gets no credit for its idle time`() {
     let claims = ["busy", "idle"].map { TimeSharing.Claim(level: $0, weight: 10, flow: 0) }
     var sharing = sharing(claims.prefix(1))
     _ = runIterations(1000, claims, &sharing)

@@ -9,11 +9,11 @@ import Testing
 
 /// Whatever clients send, every request gets a response, and every stored object would pass
 /// validation again.
-@Suite struct `An API server among mad clients` {
+@Suite struct `Fuzzing the API server` {
   private static let requestsPerSeed = 60
 
   @Test(arguments: fuzzSeeds)
-  func `answers each request once and keeps only good objects`(seed: UInt64) {
+  func `each request gets one response and only valid objects are stored`(seed: UInt64) {
     let harness = APIHarness()
     for name in ["w", "other"] {
       harness.send(
@@ -50,7 +50,7 @@ import Testing
     for object in harness.objects { ObjectCheck.check(object, "seed \(seed)") }
   }
 
-  @Test func `the mad clients do get something written`() {
+  @Test func `some fuzzed requests succeed in writing objects`() {
     var written = 0
     var codes: Set<Int> = []
     for seed in UInt64(0)..<10 {
@@ -70,7 +70,7 @@ import Testing
   }
 
   /// Valid bodies are accepted, and the others are rejected with the matching error.
-  @Test func `the mad clients get protobuf written`() {
+  @Test func `some fuzzed protobuf requests succeed in writing objects`() {
     var codes: [Int: Int] = [:]
     for seed in UInt64(0)..<6 {
       let harness = APIHarness()

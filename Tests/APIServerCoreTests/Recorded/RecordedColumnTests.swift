@@ -8,7 +8,7 @@ import Testing
 
 /// Compares every table in `columns.json` with the complete server's response: its columns, and the
 /// row of each recorded object.
-@Suite struct `Each recorded table` {
+@Suite struct `Recorded table responses` {
   /// Tables that no test asserts, and why.
   private static let skipped = [
     "e.example/v1 foos": "custom objects", "e.example/v2 foos": "custom objects",
@@ -50,7 +50,7 @@ import Testing
     }
   }
 
-  @Test func `is asserted or named as left out`() throws {
+  @Test func `every recorded table is asserted or listed as skipped`() throws {
     let tables = try Table.read()
     let asserted = tables.filter { Self.skipped[$0.name] == nil }
     #expect(tables.count == 63 && Set(tables.map(\.name)).count == 63)
@@ -67,7 +67,7 @@ import Testing
   }
 
   @Test(arguments: try Table.read().filter { skipped[$0.name] == nil })
-  fileprivate func `is ours`(table: Table) throws {
+  fileprivate func `the served table matches the recorded one`(table: Table) throws {
     let parts = table.name.split(separator: " ").map(String.init)
     let root = parts[0] == "v1" ? "/api/v1" : "/apis/\(parts[0])"
     let harness = APIHarness()

@@ -9,7 +9,7 @@ import Testing
 /// Replays every row of `defaults.md` against the complete server, and checks the added, rewritten
 /// and dropped fields. All other fields must be preserved, and no field may be added that no row of
 /// the kind lists.
-@Suite struct `Each recorded default` {
+@Suite struct `Recorded defaults` {
   fileprivate struct Case: Sendable, CustomTestStringConvertible {
     let row: RecordedTable.Row
     let input: RecordedInput
@@ -43,7 +43,7 @@ import Testing
   }
 
   @Test(arguments: cases)
-  fileprivate func `is ours`(row: Case) throws {
+  fileprivate func `the created object has the recorded defaults`(row: Case) throws {
     var cluster = RecordedCluster()
     let response = try cluster.response(to: row.input)
     #expect(response.code == 201, "\(response.body)")

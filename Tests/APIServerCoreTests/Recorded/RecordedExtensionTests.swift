@@ -88,7 +88,7 @@ import Testing
     }
   }
 
-  @Test func `has each row asserted, but for at most 2 % that are listed`() async throws {
+  @Test func `every row is asserted, except for at most 2 % that are listed`() async throws {
     let noted = Guarded<Set<RowLocation>>([])
     try await RowLocation.$compared.withValue(noted) {
       try await withThrowingTaskGroup(of: Void.self) { group in

@@ -32,7 +32,7 @@ private let skippedCauses: [String: String] = [
 
 /// Replays every row of `validation.md` against the complete server, and checks the status, reason,
 /// message, details, causes and warnings.
-@Suite struct `Each recorded answer` {
+@Suite struct `Recorded validation responses` {
   private struct Case: Sendable, CustomTestStringConvertible {
     let row: RecordedTable.Row
     let input: RecordedInput
@@ -54,7 +54,9 @@ private let skippedCauses: [String: String] = [
   @Test(arguments: [
     ("validation.md", "validation-inputs.json", 542), ("defaults.md", "defaults-inputs.json", 147),
   ])
-  func `is asserted or named as left out`(table: String, inputs: String, count: Int) throws {
+  func `every recorded row is asserted or listed as skipped`(
+    table: String, inputs: String, count: Int
+  ) throws {
     let rows = try RecordedTable(table).rows.map(\.title)
     let asserted = try RecordedInput.read(inputs).map(\.title)
     #expect(rows.count == count && Set(rows).count == count)
@@ -68,7 +70,7 @@ private let skippedCauses: [String: String] = [
   }
 
   @Test(arguments: cases)
-  private func `is ours`(row: Case) throws {
+  private func `the response matches the recorded row`(row: Case) throws {
     let (input, row) = (row.input, row.row)
     var cluster = RecordedCluster()
     if row.cells[1].hasPrefix("(stream") {
@@ -245,7 +247,7 @@ private let skippedCauses: [String: String] = [
 
 /// Tests the order of checks that `validation.md` describes, with inputs that are invalid in two
 /// ways.
-@Suite struct `Refusals come in order` {
+@Suite struct `The order of rejections` {
   private let cluster = RecordedCluster()
 
   private func code(
@@ -258,7 +260,7 @@ private let skippedCauses: [String: String] = [
 
   private func pod(_ spec: JSONValue) -> JSONValue { ["metadata": ["name": "x"], "spec": spec] }
 
-  @Test func `authorization, decoding, namespace, admission, validation, quota`() {
+  @Test func `the order is authorization, decoding, namespace, admission, validation, quota`() {
     let alice = ClientCertificate(commonName: "alice", organizations: [])
     #expect(code(pod("a"), user: alice).0 == 403)
     #expect(code(pod("a"), in: "none").0 == 400)

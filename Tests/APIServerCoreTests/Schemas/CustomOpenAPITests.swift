@@ -38,7 +38,7 @@ import Testing
     (value?.object?.members ?? []).map(\.name).sorted()
   }
 
-  @Test func `has the recorded operations`() throws {
+  @Test func `the document has the recorded operations`() throws {
     let document = harness.send("GET", try #require(address)).json
     #expect(document["openapi"] == "3.0.0")
     #expect(document["info"] == ["title": "Kubernetes CRD Swagger", "version": "v0.1.0"])
@@ -73,7 +73,7 @@ import Testing
     #expect(names(post["responses"]) == ["200", "201", "202", "401"])
   }
 
-  @Test func `has the recorded schemas`() throws {
+  @Test func `the document has the recorded schemas`() throws {
     let schemas = harness.send("GET", try #require(address)).json["components"]?["schemas"]
     let meta = "io.k8s.apimachinery.pkg.apis.meta.v1."
     let shared = [
@@ -96,7 +96,7 @@ import Testing
         == [["group": "e.example", "version": "v1", "kind": "Foo"]])
   }
 
-  @Test func `says in version 2 only what kubectl can validate by`() throws {
+  @Test func `the v2 document contains only what kubectl can validate`() throws {
     var fields = HeaderFields()
     fields.append("accept", "application/json")
     let document = harness.send("GET", "/openapi/v2", fields: fields).json
@@ -112,14 +112,14 @@ import Testing
   }
 
   /// Kubernetes' conformance suite requires this.
-  @Test func `says nothing in version 2 of a kind that takes any field`() {
+  @Test func `the v2 document has no schema for a kind that accepts any field`() {
     let cluster = CRDCluster()
     cluster.define("Any")
     let own = cluster.get("/openapi/v2").json["definitions"]?["example.e.v1.Any"]
     #expect(names(own) == ["type", "x-kubernetes-group-version-kind"])
   }
 
-  @Test func `gets a new address when its definition changes, and none when that goes`() throws {
+  @Test func `the document's URL changes with its CRD and is removed with it`() throws {
     let before = try #require(address)
     #expect(harness.send("GET", before).fields["cache-control"] == "public, immutable")
     let path = DefinitionInput.path + "/foos.e.example"

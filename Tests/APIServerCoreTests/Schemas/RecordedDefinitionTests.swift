@@ -26,7 +26,7 @@ import Testing
     return response
   }
 
-  @Test func `by one input for each recorded row`() {
+  @Test func `each recorded row has exactly one input`() {
     #expect(Self.inputs.object?.members.map(\.name) == Self.rows.map(\.title))
   }
 
@@ -48,7 +48,7 @@ import Testing
     #expect(causes.last?.field == "spec.validation.openAPIV3Schema")
   }
 
-  @Test func `leniently where an update keeps an expression that was stored`() throws {
+  @Test func `an update may keep a stored expression that a new CRD could not have`() throws {
     func errors(_ rules: [String], replacing stored: [String]) -> [String] {
       func schema(_ rules: [String]) -> JSONObject {
         let written = JSONValue.array(rules.map { ["rule": .string($0)] })
@@ -65,7 +65,7 @@ import Testing
         == ["s.x-kubernetes-validations[1].rule"])
   }
 
-  @Test func `strictly where an update takes away what a stored rule reads`() {
+  @Test func `an update that removes a field that a stored rule reads is rejected`() {
     let harness = APIHarness()
     func definition(_ field: JSONValue) -> JSONValue {
       DefinitionInput([
@@ -79,7 +79,7 @@ import Testing
     #expect(created.code == 201 && changed.code == 422)
   }
 
-  @Test func `and may lose a version once its status has`() throws {
+  @Test func `a version can be removed once the status no longer lists it`() throws {
     let harness = APIHarness()
     let path = DefinitionInput.path + "/foos.e.example"
     harness.send("POST", DefinitionInput.path, body: DefinitionInput([:]).json)

@@ -73,7 +73,7 @@ private struct Cipher: BackupCipher {
   }
 
   @Test(arguments: [0, 1, 4095, 4096, 4097, 8192, 140_000], [false, true])
-  func `entries of any size survive`(size: Int, isEncrypted: Bool) throws {
+  func `entries of any size survive a round trip`(size: Int, isEncrypted: Bool) throws {
     let (entries, cipher) = (entries(snapshotBytes: size), isEncrypted ? Cipher() : nil)
     let archive = try encode(entries, cipher: cipher)
     for pieceBytes in [7, 512, 1 << 20] {
@@ -81,7 +81,9 @@ private struct Cipher: BackupCipher {
     }
   }
 
-  @Test(arguments: [false, true]) func `every truncation is refused`(isEncrypted: Bool) throws {
+  @Test(arguments: [false, true]) func `every truncated archive is rejected`(isEncrypted: Bool)
+    throws
+  {
     let cipher = isEncrypted ? Cipher() : nil
     let archive = try encode(entries(snapshotBytes: 70_000), cipher: cipher)
     let ends = Array(stride(from: 0, to: archive.count, by: 512))
@@ -99,7 +101,7 @@ private struct Cipher: BackupCipher {
     #expect(throws: BackupArchiveError.damaged(reason)) { try decode(Bytes(archive)) }
   }
 
-  @Test func `exchanged chunks are refused`() throws {
+  @Test func `an archive with swapped chunks is rejected`() throws {
     let archive = try encode(entries(snapshotBytes: 200_000), cipher: Cipher())
     let (second, third, fourth) = (80 + 65_568, 80 + 2 * 65_568, 80 + 3 * 65_568)
     let exchanged = Bytes(joining: [
@@ -123,7 +125,7 @@ private struct Cipher: BackupCipher {
     }
   }
 
-  @Test func `foreign and newer files are refused`() throws {
+  @Test func `files of other formats and newer versions are rejected`() throws {
     func tar(_ path: String, _ contents: Bytes) -> Bytes {
       let file = TarWriter.file(TarPath(path), sizeBytes: Int64(contents.count), mode: 0o600)
       return Bytes(joining: [file.header, contents, file.padding, TarWriter.endOfArchive])
@@ -141,7 +143,7 @@ private struct Cipher: BackupCipher {
     "/etc/passwd", "cluster/../x", "cluster/run/restore.json", "cluster/pki/a/b", "volumes//x",
     "cluster/addons/registry/data/x", "volumes/a\nb", "volumes/x.part000001", "SHA256SUMS",
   ])
-  func `unsafe paths are refused`(path: String) {
+  func `unsafe paths are rejected`(path: String) {
     #expect(throws: BackupArchiveError.invalidPath(path)) { try encode([path: ""]) }
   }
 }

@@ -4,7 +4,7 @@ import JSON
 import Testing
 
 @Suite struct `A directory on a file system that is not mounted` {
-  @Test func `is found in fstab`() {
+  @Test func `an unmounted file system is detected from fstab`() {
     let table = FileSystemTable(
       "UUID=1 / ext4 defaults\r\n#a:/b /mnt nfs\n  a:/b\t/mnt/my\\040share/  nfs noauto\n/x none swap\n"
     )
@@ -13,7 +13,7 @@ import Testing
     #expect(table.mountPoints(containing: "/mnt/my share2").isEmpty)
   }
 
-  @Test func `is found by the mount point of the previous backup`() {
+  @Test func `an unmounted file system is detected from the previous backup's mount point`() {
     var schedule = BackupSchedule(
       BackupRecord(host: "c1", interval: nil, since: WallTime(milliseconds: 0)))
     let missing = [("/", "/a/b"), ("/a", "/a/b"), ("/", "/a/b"), ("/a", "/a/b"), ("/", "/c")].map {

@@ -3,7 +3,7 @@ import ClusterCore
 import JSON
 import Testing
 
-@Suite struct `Hosts that take turns with backups` {
+@Suite struct `Backup rotation between hosts` {
   private static func time(seconds: Int) -> WallTime {
     WallTime(milliseconds: 1_769_860_800_000 + Int64(seconds) * 1000)
   }
@@ -42,14 +42,14 @@ import Testing
   }
 
   @Test(arguments: 0..<UInt64(10))
-  func `take one per interval, each host in turn`(seed: UInt64) {
+  func `the hosts create one backup per interval, in rotation`(seed: UInt64) {
     let completed = backups(seed: seed)
     #expect((8...9).contains(completed.count))
     #expect((3...completed.count).allSatisfy { Set(completed[$0 - 3..<$0].map(\.host)).count == 3 })
   }
 
   @Test(arguments: 0..<UInt64(9))
-  func `wait at most an hour for a host that has failed`(seed: UInt64) {
+  func `a failed host delays the next backup by at most an hour`(seed: UInt64) {
     let seconds = [0] + backups(seed: seed, lost: Int(seed % 3)).map(\.second) + [86_400]
     #expect(zip(seconds, seconds.dropFirst()).allSatisfy { $1 - $0 <= 4 * 3600 + 300 })
   }

@@ -25,7 +25,9 @@ private func time(minutes: Int64) -> WallTime {
     schedule.succeed(.init(time: time(minutes: minutes), location: "/b", sizeBytes: 1))
   }
 
-  @Test mutating func `is due at first, after 12 hours, and once after a long outage`() throws {
+  @Test mutating func `a backup is due at the start, after 12 hours, and once after a long outage`()
+    throws
+  {
     #expect(try decide(at: 0) == .backUp)
     succeed(at: 0)
     #expect(try decide(at: 719) == .wait)
@@ -35,7 +37,7 @@ private func time(minutes: Int64) -> WallTime {
     #expect(try decide(at: 500_001) == .wait)
   }
 
-  @Test mutating func `keeps to the time of day, also after a late backup`() throws {
+  @Test mutating func `backups keep their time of day, even after a late backup`() throws {
     // Minute 0 is 12:00.
     settings.minuteOfDay = 3 * 60 + 30
     var backupMinutes: [Int64] = []
@@ -47,14 +49,14 @@ private func time(minutes: Int64) -> WallTime {
     #expect(backupMinutes == [0, 210, 1000, 1650, 2370])
   }
 
-  @Test mutating func `does not wait for a time in the future`() throws {
+  @Test mutating func `a recorded time in the future does not delay the next backup`() throws {
     succeed(at: 500_000)
     #expect(try decide(at: 10) == .backUp)
     schedule.begin(settingsRevision: 0, now: time(minutes: 500_000))
     #expect(try decide(at: 10) == .backUp)
   }
 
-  @Test mutating func `backs off from one minute to one hour, also after a crash`() throws {
+  @Test mutating func `retries back off from one minute to one hour, even after a crash`() throws {
     var attempts: [Int64] = []
     for minute in Int64(0)..<250 where try decide(at: minute) == .backUp {
       attempts.append(minute)
@@ -67,7 +69,10 @@ private func time(minutes: Int64) -> WallTime {
     #expect(schedule.record.lastFailure == nil)
   }
 
-  @Test mutating func `repeats only the upload, unless the file is outdated`() throws {
+  @Test
+  mutating func `a failed upload is retried without a new backup, unless the file is outdated`()
+    throws
+  {
     schedule.begin(settingsRevision: 0, now: time(minutes: 0))
     schedule.awaitUpload(of: "/b", now: time(minutes: 0))
     schedule.fail("no route", now: time(minutes: 0))
@@ -76,7 +81,7 @@ private func time(minutes: Int64) -> WallTime {
     #expect(try decide(at: 1, revision: 7) == .backUp)
   }
 
-  @Test mutating func `records that it is off, and since when it is on`() throws {
+  @Test mutating func `the schedule records that it is disabled, and when it was enabled`() throws {
     settings.isEnabled = false
     #expect(try decide(at: 0) == .wait)
     #expect(schedule.record.interval == nil)
@@ -107,7 +112,7 @@ private func time(minutes: Int64) -> WallTime {
     series.name(at: time(minutes: minutes), .archive)
   }
 
-  @Test func `deletes only the oldest files of its own series`() {
+  @Test func `retention deletes only the oldest files of its own series`() {
     #expect(name(0) == "scheduled-c1-0a1b2c3d-20260131T120000Z.tar")
     let encrypted = series.name(at: time(minutes: -1), .encryptedArchive)
     let others = [
@@ -120,7 +125,7 @@ private func time(minutes: Int64) -> WallTime {
     #expect(series.expired(among: names, newest: name(2), retention: 2) == [encrypted, name(0)])
   }
 
-  @Test func `deletes old backups of removed hosts only if newer ones satisfy the retention`() {
+  @Test func `backups of removed hosts expire only if newer ones satisfy the retention`() {
     let removed = [
       "scheduled-c-9-0a1b2c3d-20251231T120000Z.tar", "pre-upgrade-c9-0a1b2c3d-20200131T120000Z.db",
     ]
@@ -139,7 +144,9 @@ private func time(minutes: Int64) -> WallTime {
   }
 
   @Test(arguments: UInt64(0)..<20)
-  func `keeps the last copy of every volume, and no more`(seed: UInt64) throws {
+  func `retention keeps the last copy of every volume, and no other old backups`(seed: UInt64)
+    throws
+  {
     var (random, settings) = (PRNG(seed: seed), BackupSettings())
     settings.retention = 1 + random.below(3)
     var schedule = BackupSchedule(BackupRecord(host: "c1", interval: nil, since: time(minutes: 0)))
@@ -160,7 +167,7 @@ private func time(minutes: Int64) -> WallTime {
     }
   }
 
-  @Test func `keeps the last backup of each day and week`() {
+  @Test func `retention keeps the last backup of each day and week`() {
     var settings = BackupSettings()
     (settings.retention, settings.dailyRetention, settings.weeklyRetention) = (2, 3, 3)
     #expect(BackupSettings(settings.json) == settings)
@@ -178,12 +185,12 @@ private func time(minutes: Int64) -> WallTime {
     #expect(files.sorted() == times.map { "scheduled-c1-0a1b2c3d-202601\($0)0000Z.tar" })
   }
 
-  @Test func `deletes nothing if the new backup is missing`() {
+  @Test func `retention deletes nothing if the new backup is missing`() {
     #expect(series.expired(among: [name(0), name(1)], newest: name(2), retention: 1).isEmpty)
   }
 
   @Test(arguments: UInt64(0)..<20)
-  func `keeps the latest backups after the clock has jumped`(seed: UInt64) {
+  func `retention keeps the latest backups after the clock has jumped`(seed: UInt64) {
     var random = PRNG(seed: seed)
     let retention = 1 + random.below(5)
     var (minutes, sinceJump) = (Int64(0), [String]())

@@ -8,27 +8,29 @@ private func time(_ seconds: Int64) -> WallTime {
 
 @Suite struct `The original of a restored cluster` {
   @Test(arguments: [(11, 10, true), (9, 10, false), (29, 3600, false), (30, 3600, true)])
-  func `keeps running unless it has just started`(uptime: Int, age: Int, keepsRunning: Bool) {
+  func `the original cluster keeps running unless it has just started`(
+    uptime: Int, age: Int, keepsRunning: Bool
+  ) {
     var conflict = RestoreConflict()
     let restore = RestoreConflict.restoreTime(age: Int64(age), now: time(0))
     conflict.observeServing(uptime: .seconds(uptime), restore: restore, now: time(0))
     #expect(RestoreConflict(conflict.json).hasServed(since: restore) == keepsRunning)
   }
 
-  @Test func `ignores only the restores before the user's decision`() {
+  @Test func `only restores before the user's decision are ignored`() {
     var conflict = RestoreConflict()
     conflict.ignoreRestore(now: time(0))
     #expect(conflict.hasServed(since: time(-5)) && !conflict.hasServed(since: time(5)))
   }
 
   @Test(arguments: [nil, -1, .min, .max] as [Int64?])
-  func `does not stop for a restore of unknown age`(age: Int64?) {
+  func `the original cluster does not stop for a restore of unknown age`(age: Int64?) {
     var conflict = RestoreConflict()
     conflict.lastServed = time(-86_400)
     #expect(conflict.hasServed(since: RestoreConflict.restoreTime(age: age, now: time(0))))
   }
 
-  @Test func `reports the other cluster until it has stopped`() {
+  @Test func `the other cluster is reported until it has stopped`() {
     var conflict = RestoreConflict()
     let address = IPv4Address(bits: 0xC000_0201)
     for second in Int64(0)...100 {

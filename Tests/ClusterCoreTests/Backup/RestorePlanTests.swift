@@ -14,7 +14,7 @@ private func later(_ seconds: Int64) -> WallTime {
       version: "0.1.6", created: created, cluster: "a", host: "c1", directory: "/d", revision: 7),
     now: later(60))
 
-  @Test mutating func `unsafe restores are refused`() throws {
+  @Test mutating func `unsafe restores are rejected`() throws {
     let safe = observed
     observed.existingCluster = "b"
     #expect(throws: RestoreRejection.otherCluster) { try RestorePlan.steps(for: observed) }
@@ -64,7 +64,7 @@ private func later(_ seconds: Int64) -> WallTime {
   }
 
   @Test(arguments: 0..<50 as Range<UInt64>)
-  func `revisions rise across restores on hosts that know nothing of each other`(seed: UInt64) {
+  func `revisions increase across restores on independent hosts`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var (revision, seconds): (Int64, Int64) = (5, 0)
     var backups: [(revision: Int64, created: WallTime)] = []
@@ -82,7 +82,7 @@ private func later(_ seconds: Int64) -> WallTime {
     }
   }
 
-  @Test func `the revision passes that of a store which is ahead of the clock`() {
+  @Test func `the new revision exceeds that of a store which is ahead of the clock`() {
     let increase = RestoreRevision.increase(
       snapshot: 7, created: created, current: 1 << 49, now: later(1))
     #expect(7 + increase > 1 << 49)

@@ -10,24 +10,24 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
   CertificateLifetime(start: time(day: start), end: time(day: end))
 }
 
-@Suite struct `A leaf's lifetime` {
+@Suite struct `Leaf certificate renewal` {
   private let year = Duration.seconds(86_400 * 360)
 
-  @Test func `it is due at two thirds, and ever after`() {
+  @Test func `a certificate is due for renewal from two thirds of its lifetime on`() {
     let due = [0, 239, 240, 360, 5000].map {
       lifetime(0, 360).isDue(at: time(day: $0), validity: year)
     }
     #expect(due == [false, false, true, true, true])
   }
 
-  @Test func `it is due where it would outlast the validity that holds now`() {
+  @Test func `a certificate is due if it would outlast the currently configured validity`() {
     #expect(lifetime(0, 360).isDue(at: time(day: 1), validity: year / 4))
     #expect(lifetime(10, 370).isDue(at: time(day: 9), validity: year))
     #expect(!lifetime(0, 360).isDue(at: WallTime(milliseconds: -30_000), validity: year))
   }
 }
 
-@Suite struct `The succession of authorities` {
+@Suite struct `CA rotation` {
   private let settings = CertificateValidity()
 
   /// Performs all steps that are due, as the host does, and returns them.
@@ -50,7 +50,7 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
     return performed
   }
 
-  @Test func `a running cluster knows a successor for a leaf's validity before it signs`() {
+  @Test func `a new CA is trusted for one leaf validity period before it signs`() {
     var rotation = CARotationState(signer: lifetime(0, 3650))
     var days: [Int64: [CARotationState.Step]] = [:]
     for today in 0..<Int64(4800) {
@@ -61,7 +61,7 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
   }
 
   @Test
-  func `a cluster that was off for any time has a signer that lives, and trusts none that ended`() {
+  func `after any downtime, the signing CA is valid and no expired CA is trusted`() {
     var random = PRNG(seed: 1)
     for _ in 0..<200 {
       var (rotation, today) = (CARotationState(signer: lifetime(0, 3650)), Int64(0))
@@ -74,21 +74,21 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
     }
   }
 
-  @Test func `a successor from a clock that was ahead is withdrawn`() {
+  @Test func `a new CA that was created while the clock was ahead is withdrawn`() {
     var rotation = CARotationState(signer: lifetime(0, 3650))
     #expect(runDueSteps(&rotation, onDay: 2500) == [.introduce])
     #expect(runDueSteps(&rotation, onDay: 10) == [.withdraw])
     #expect(rotation.nextManualStep == .introduce)
   }
 
-  @Test func `by hand a rollover is finished before another begins`() {
+  @Test func `a manual rotation finishes before another starts`() {
     let (old, new) = (lifetime(0, 3650), lifetime(1, 3651))
     #expect(CARotationState(signer: old).nextManualStep == .introduce)
     #expect(CARotationState(signer: old, successor: new).nextManualStep == .promote)
     #expect(CARotationState(signer: new, predecessors: [old]).nextManualStep == .retire(0))
   }
 
-  @Test func `terms that leave no time for a rollover are refused`() {
+  @Test func `validity settings that leave no time for a rotation are rejected`() {
     var settings = settings
     #expect(settings.validationError == nil)
     settings.caValidity = settings.leafValidity * 4

@@ -77,7 +77,9 @@ extension HealthSnapshot {
     #expect(health.allFindings.dropFirst().map(\.id) == [.memberDown, .nodeNotReady])
   }
 
-  @Test mutating func `the causes of a lost quorum precede it, and an unrelated fault follows`() {
+  @Test
+  mutating func `the causes of a lost quorum are listed before it, and unrelated faults after it`()
+  {
     snapshot.powerOff(1)
     snapshot.powerOff(2)
     snapshot.members[0].servesReads = false
@@ -88,7 +90,7 @@ extension HealthSnapshot {
   }
 
   @Test(arguments: [true, false])
-  mutating func `a hung disk is named instead of the network`(servesReads: Bool) {
+  mutating func `a hung disk is reported instead of the network`(servesReads: Bool) {
     snapshot.members[1].errors = ["etcdserver: this member's disk is not responding"]
     snapshot.members[1].servesReads = servesReads
     #expect(snapshot.ids == ["MemberDown"])
@@ -109,7 +111,7 @@ extension HealthSnapshot {
     #expect(ClusterHealth(snapshot).store.failureTolerance == 1)
   }
 
-  @Test mutating func `a host of an older release is not checked, and not at fault`() {
+  @Test mutating func `a host of an older release is not checked, and is not reported as faulty`() {
     snapshot.hosts[1].response = .unsupported
     snapshot.hosts[3].response = .refused
     snapshot.hosts[3].nodes[0].version = "1.3.9"
@@ -126,7 +128,8 @@ extension HealthSnapshot {
     #expect(snapshot.ids == [isFault ? "VersionSkew" : "VersionsDiffer"])
   }
 
-  @Test mutating func `a closed health port is no fault, unless the kubelet port is closed too`() {
+  @Test mutating func `a closed health port is not a fault, unless the kubelet port is closed too`()
+  {
     snapshot.hosts[3].response = .unreachable("timed out")
     #expect(snapshot.ids == ["NotChecked"])
     snapshot.hosts[3].isKubeletPortUnreachable = true
@@ -139,7 +142,7 @@ extension HealthSnapshot {
     #expect(findings.map(\.message) == ["the clock of c1 is 10m ahead of the other hosts"])
   }
 
-  @Test mutating func `a slow response is no clock skew`() {
+  @Test mutating func `a slow response is not reported as clock skew`() {
     snapshot.hosts[1].measureClock(sent: time(days: -1), received: time(days: 1))
     #expect(snapshot.ids == [])
   }
@@ -185,7 +188,7 @@ extension HealthSnapshot {
     #expect(snapshot.ids == [])
   }
 
-  @Test mutating func `the fix for a lost host can be run on the hosts that are left`() {
+  @Test mutating func `the fix for a lost host can be run on the remaining hosts`() {
     snapshot.powerOff(0)
     snapshot.hosts.swapAt(0, 3)
     #expect(ClusterHealth(snapshot).findings[0].fix.hasSuffix("'keelson hosts remove c1' on c2"))

@@ -16,7 +16,7 @@ private func time(_ seconds: Int) -> Instant {
     #expect(Set(rounds.joined()) == Set(others))
   }
 
-  @Test func `a failure must last, and its peer stays selected`() {
+  @Test func `a failure is reported only if it persists, and its peer stays selected`() {
     var checks = NetworkChecks(node: "a")
     let others = ["b", "c", "d", "e", "f"]
     let peer = checks.peers(among: others)[2]
@@ -39,7 +39,7 @@ private func time(_ seconds: Int) -> Instant {
 }
 
 @Suite struct `The standby of an add-on` {
-  @Test func `the first live host runs it while the owner is down, and a little longer`() {
+  @Test func `the first live host runs the add-on while the owner is down, and briefly after`() {
     var decisions = ["b": StandbyDecision(), "c": StandbyDecision()]
     var running: Set<String> = []
     for second in stride(from: 0, through: 200, by: 10) {

@@ -16,14 +16,16 @@ import Testing
   }
 
   @Test(arguments: Problem.Kind.allCases)
-  mutating func `each kind needs action, also after a transfer`(kind: Problem.Kind) throws {
+  mutating func `each kind of problem needs action, also after encoding and decoding`(
+    kind: Problem.Kind
+  ) throws {
     report(kind, about: "c1", on: 3)
     let sent = try #require(snapshot.hosts[3].report)
     #expect(HostHealth(sent.json) == sent && ClusterHealth(snapshot).needsAction)
   }
 
   @Test(arguments: 0..<4, [false, true])
-  mutating func `the host that is cut off is named once`(broken: Int, isOneWay: Bool) {
+  mutating func `an isolated host is reported once`(broken: Int, isOneWay: Bool) {
     let names = snapshot.hosts.map(\.name)
     for other in 0..<4 where other != broken {
       report(.peerNetwork, about: names[other], on: broken)
@@ -46,7 +48,7 @@ import Testing
     #expect(snapshot.ids == ["HostUnreachable"])
   }
 
-  @Test mutating func `an object that all nodes report is one finding, which why shows`() {
+  @Test mutating func `an object that all nodes report is one finding, which keelson why shows`() {
     for index in 0..<4 { report(.servedCertificateInvalid, about: "ingress/a/b", on: index) }
     let health = ClusterHealth(snapshot)
     #expect(health.findings(about: "ingress", namespace: "a", name: "b", node: "").count == 1)

@@ -65,10 +65,10 @@ private struct Link {
   }
 }
 
-@Suite struct `The API's address` {
+@Suite struct `Election of the API address holder` {
   private static let seeds: Range<UInt64> = 0..<50
 
-  @Test func `has one holder, and stays there`() {
+  @Test func `the address has one holder and does not move`() {
     for seed in Self.seeds {
       var link = Link(seed: seed)
       link.advance(10_000)
@@ -76,7 +76,7 @@ private struct Link {
     }
   }
 
-  @Test func `moves once when its host is lost, within two seconds, and does not move back`() {
+  @Test func `the address moves once within two seconds of a host failure, and not back`() {
     for seed in Self.seeds {
       var link = Link(seed: seed)
       link.isUp[0] = false
@@ -88,7 +88,7 @@ private struct Link {
     }
   }
 
-  @Test func `stays through a short restart of the API server, and leaves one that stays away`() {
+  @Test func `the address stays during a short API server restart, and moves after a long one`() {
     for seed in Self.seeds {
       var link = Link(seed: seed)
       link.isReady[0] = false
@@ -101,14 +101,14 @@ private struct Link {
     }
   }
 
-  @Test func `stays where it is while no API server is ready`() {
+  @Test func `the address does not move while no API server is ready`() {
     var link = Link(seed: 1)
     link.isReady = [false, false, false]
     link.advance(10_000)
     #expect(link.holders == [0] && link.moves == 0)
   }
 
-  @Test func `has one holder again as soon as a partition ends`() {
+  @Test func `the address has one holder again as soon as a partition heals`() {
     for seed in Self.seeds {
       var link = Link(seed: seed)
       link.isolated = 0
@@ -120,14 +120,14 @@ private struct Link {
     }
   }
 
-  @Test func `is not taken by a host that was only stalled itself`() {
+  @Test func `a host that was itself stalled does not claim the address`() {
     let (start, own) = (Instant(nanoseconds: 0), IPv4Address(bits: 1))
     var election = AddressElection(localAddress: own, isHolder: false, now: start)
     #expect(election.tick(isReady: true, others: [], now: start + .seconds(5)) == nil)
     #expect(election.tick(isReady: true, others: [], now: start + .milliseconds(5200)) != nil)
   }
 
-  @Test func `is not taken by a host without quorum after a late tick`() {
+  @Test func `a host without quorum does not claim the address after a late tick`() {
     for delay in stride(from: 200, through: 2000, by: 50) {
       for late in 0..<10 {
         var now = Instant(nanoseconds: 0)
@@ -144,7 +144,7 @@ private struct Link {
   }
 
   @Test(arguments: [200, 550, 850])
-  func `is taken and released by a host whose ticks are all late`(interval: Int) {
+  func `a host whose ticks are all late still claims and releases the address`(interval: Int) {
     var now = Instant(nanoseconds: 0)
     var election = AddressElection(localAddress: IPv4Address(bits: 1), isHolder: false, now: now)
     for hasOtherHolder in [false, true, false] {
@@ -159,7 +159,7 @@ private struct Link {
 
   /// A host counts as ready for 8 seconds after it has lost the store.
   @Test(arguments: [(true, true), (true, false), (false, true)])
-  func `leaves a host without quorum, and is not claimed by one`(
+  func `a host without quorum releases the address and does not claim it`(
     blocksInbound: Bool, blocksOutbound: Bool
   ) {
     for seed in Self.seeds.prefix(8) {
@@ -184,7 +184,7 @@ private struct Link {
     }
   }
 
-  @Test func `has a holder while no host has a quorum`() {
+  @Test func `the address has a holder while no host has quorum`() {
     for seed in Self.seeds {
       var link = Link(seed: seed)
       (link.isUp, link.isReady) = ([false, false, true], [false, false, false])

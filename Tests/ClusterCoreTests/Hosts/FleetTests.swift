@@ -3,7 +3,7 @@ import Base
 import ClusterCore
 import Testing
 
-@Suite struct `An inventory` {
+@Suite struct `Host inventory files` {
   private let text = """
     cluster: {api-address: 10.0.0.100, static-pods: true, tls-san: [a.test, b.test]}
     ssh: {user: admin, port: 2222}
@@ -14,7 +14,7 @@ import Testing
     - {name: c1, address: 10.0.0.1, roles: [store, control-plane]}
     """
 
-  @Test func `puts a host that can found the cluster first, and the nodes last`() throws {
+  @Test func `a host that can create the cluster is ordered first, and the nodes last`() throws {
     let inventory = try FleetInventory(Bytes(text))
     #expect(inventory.entries.map(\.destination) == ["10.0.0.1", "10.0.0.2", "n1.test"])
     #expect(inventory.entries.map(\.host.roles) == [[.store, .controlPlane], .store, .node])
@@ -25,7 +25,7 @@ import Testing
     #expect(inventory.ssh.port == 2222 && inventory.files == ["registries.yaml": "mirrors.yaml"])
   }
 
-  @Test func `is read as an editor of Windows saves it`() throws {
+  @Test func `an inventory with a byte order mark and CRLF line endings is accepted`() throws {
     let saved = "\u{FEFF}---\r\n" + text.replacing("\n", with: "  # why\r\n") + "\r\n---\r\n"
     #expect(
       try FleetInventory(Bytes(saved)).entries.map(\.host)
@@ -47,14 +47,16 @@ import Testing
     ("static-pods", "name", "cluster.name: not a cluster-wide setting"),
     ("files:", "ssh:", "line 3: duplicate key ssh"),
   ])
-  func `names what is wrong`(right: String, wrong: String, message: String) {
+  func `an invalid inventory reports the invalid field`(
+    right: String, wrong: String, message: String
+  ) {
     let fault = #expect(throws: JSONFieldError.self) {
       try FleetInventory(Bytes(text.replacing(right, with: wrong)))
     }
     #expect(fault?.description.hasPrefix(message) == true)
   }
 
-  @Test func `is refused or whole, whichever bytes are changed`() {
+  @Test func `a randomly mutated inventory is either rejected or complete`() {
     var random = PRNG(seed: 1)
     var accepted = 0
     for _ in 0..<2000 {
@@ -69,7 +71,7 @@ import Testing
   }
 }
 
-@Suite struct `A fleet's plan` {
+@Suite struct `The fleet plan` {
   private let desired = host("n1", 4)
   private var plan = FleetPlan(program: "p", files: ["f": "1"])
   private var healthy = FleetPlan.HostState()
@@ -86,7 +88,7 @@ import Testing
     return plan.changes(for: desired, observed: found)
   }
 
-  @Test func `is empty for a sound host, and names each drift`() {
+  @Test func `the plan is empty for a healthy host, and lists each drift`() {
     #expect(changes { _ in } == [])
     #expect(changes { $0.files["f"] = "2" } == [.copy(file: "f", isMissing: false)])
     #expect(changes { $0.report?.stopped = ["a", "b"] } == [.start(drift: "not running (a, b)")])
@@ -97,14 +99,14 @@ import Testing
     #expect(changes { $0.report?.outdated = ["a"] } == [.upgrade(processes: ["a"])])
   }
 
-  @Test mutating func `finishes the joining of a server`() {
+  @Test mutating func `the plan completes an interrupted server join`() {
     var server = host("c1", 1, .all)
     server.isServing = false
     healthy.report?.host = server
     #expect(plan.changes(for: server, observed: healthy) == [.start(drift: "join was interrupted")])
   }
 
-  @Test mutating func `founds a cluster only where there is none`() {
+  @Test mutating func `the plan creates a cluster only if there is none`() {
     let first: [FleetPlan.Change] = [
       .installProgram(isMissing: true), .copy(file: "f", isMissing: true),
     ]
@@ -113,7 +115,7 @@ import Testing
     #expect(changes { $0 = FleetPlan.HostState() } == first + [.initialize])
   }
 
-  @Test func `changes nothing on a host that is something else`() {
+  @Test func `the plan changes nothing on a host with another cluster or identity`() {
     let drifts: [(inout FleetPlan.HostState) -> Void] = [
       { $0.report?.cluster = "theirs" }, { $0.report?.host = host("n1", 4, .all) },
       { $0.report = nil },

@@ -58,10 +58,10 @@ private func request(_ roles: HostRoles) -> HostChange.Request {
   return request
 }
 
-@Suite struct `A change of a host` {
+@Suite struct `Changing a host's address or roles` {
   private let move = HostChange.Request(address: address(2))
 
-  @Test func `ends in the same state after an interruption at any step`() throws {
+  @Test func `a change reaches the same state after an interruption at any step`() throws {
     let roles = (1...7).map { HostRoles(rawValue: $0) }
     var cases = [(ClusterModel(.all, others: [.node]), move)]
     for old in roles {
@@ -86,19 +86,19 @@ private func request(_ roles: HostRoles) -> HostChange.Request {
     }
   }
 
-  @Test func `is suggested when the address is lost`() {
+  @Test func `an address change is suggested when the address is lost`() {
     #expect(throws: HostChangeError.addressLost(address(1), usable: [address(2)])) {
       try ClusterModel(.node, others: [.all]).steps(.init(), addresses: [2])
     }
   }
 
-  @Test func `of roles is not undone by a plain start`() throws {
+  @Test func `an interrupted role change is not undone by a plain start`() throws {
     var model = ClusterModel(.all, others: [.all, .all])
     try model.run(request(.node), stopAfter: 1)
     #expect(throws: HostChangeError.rolesChanging(.node)) { try model.steps(.init()) }
   }
 
-  @Test func `is refused if the cluster would not survive it`() {
+  @Test func `a change is rejected if the cluster would not survive it`() {
     #expect(throws: HostChangeError.twoMembers) {
       try ClusterModel(.all, others: [.all]).steps(move)
     }
@@ -109,7 +109,7 @@ private func request(_ roles: HostRoles) -> HostChange.Request {
     }
   }
 
-  @Test func `cannot take another host's address, record or pod range`() throws {
+  @Test func `a host cannot claim another host's address, record or pod range`() throws {
     let model = ClusterModel(.node, others: [.all])
     let reserved = ReservedAddresses([IPv4Range(address(100), prefixLength: 32)])
     var desired = model.own
@@ -132,7 +132,7 @@ private func request(_ roles: HostRoles) -> HostChange.Request {
 @Suite struct `The conversion of a single-host cluster` {
   private let observed = ClusterConversion.Observed(host: host("n1", 1, .all), nodes: ["n1", "n2"])
 
-  @Test func `leaves a complete cluster after every step`() throws {
+  @Test func `every conversion step leaves a complete cluster`() throws {
     var (isStopped, hasOld, hasCopy, hasKeys, isConverted) = (false, true, false, false, false)
     for step in try ClusterConversion.steps(observed) {
       switch step {
@@ -148,7 +148,7 @@ private func request(_ roles: HostRoles) -> HostChange.Request {
     #expect(isConverted && !hasOld)
   }
 
-  @Test func `is refused if a removed node has pods or volumes`() {
+  @Test func `the conversion is rejected if a removed node has pods or volumes`() {
     var observed = observed
     (observed.pods["n1"], observed.pods["n2"]) = (["a"], ["b"])
     #expect(throws: ClusterConversion.Failure.podsRunning(node: "n2", ["b"])) {
@@ -161,8 +161,8 @@ private func request(_ roles: HostRoles) -> HostChange.Request {
   }
 }
 
-@Suite struct `A revocation` {
-  @Test func `includes shared names once all servers have their own, also after a restore`() {
+@Suite struct `Host revocation` {
+  @Test func `shared names are revoked once all servers have their own, even after a restore`() {
     var (first, second) = (host("c1", 1, .all), host("c2", 2, .store))
     (first.uid, second.uid) = ("1", "2")
     let added = ["3": HostRevocation(of: host("c3", 3, .all), at: WallTime(milliseconds: 5))]

@@ -10,7 +10,7 @@ import Testing
     return node
   }
 
-  @Test func `may register again unless it was removed`() {
+  @Test func `an unlisted host may register again unless it was removed`() {
     var history = HostHistory()
     #expect(history.registration(of: node(2), in: HostList([node(1)])) == .missing)
     history.record(HostList([node(1)]), removed: [node(2).uid])
@@ -21,7 +21,7 @@ import Testing
     #expect(history.excludingRemoved(restored) == HostList([node(1)]))
   }
 
-  @Test func `counts as removed if an older release may have removed it`() {
+  @Test func `an unlisted host counts as removed if an older release may have removed it`() {
     let old = node(2, uidLength: 16)
     var history = HostHistory()
     #expect(history.registration(of: old, in: HostList([node(1)])) == .removed)
@@ -29,7 +29,7 @@ import Testing
     #expect(history.registration(of: old, in: HostList([node(1)])) == .missing)
   }
 
-  @Test func `keeps its name and pod range until it is removed`() {
+  @Test func `an unlisted host keeps its name and pod range until it is removed`() {
     let (all, restored) = (HostList([node(1), node(2)]), HostList([node(1)]))
     var history = HostHistory()
     history.record(all, removed: [])
@@ -38,7 +38,7 @@ import Testing
     #expect(history.includingMissing(restored) == restored)
   }
 
-  @Test func `was not removed if many records or the last server were deleted`() {
+  @Test func `deleting many records or the last server does not count as a removal`() {
     let server = host("c", 9, .all)
     let all = HostList([server, node(1), node(2)])
     #expect(all.host(removedIn: HostList([server, node(1)])) == node(2))
@@ -47,7 +47,7 @@ import Testing
     }
   }
 
-  @Test func `does not get a name, address or pod range that is in use`() {
+  @Test func `an unlisted host does not get a name, address or pod range that is in use`() {
     var sameRange = node(1)
     sameRange.podRangeIndex = 2
     for other in [host("n2", 1), host("n1", 2), sameRange] {

@@ -9,7 +9,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
   return host
 }
 
-@Suite struct `A roster` {
+@Suite struct `A host list` {
   private let range = IPv4Range(IPv4Address(bits: 0x0AF4_0000), prefixLength: 22)
 
   private func admit(_ joiningHost: Host, to list: HostList) throws(HostList.Rejection) -> Host {
@@ -22,7 +22,9 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     }
   }
 
-  @Test func `gives each host the lowest pod range that is free, until none is`() throws {
+  @Test func `assigns each host the lowest free pod range, and rejects hosts when none is left`()
+    throws
+  {
     let full = try filled(with: 4)
     #expect(full.hosts.map(\.podRangeIndex) == [0, 1, 2, 3])
     let rejection = #expect(throws: HostList.Rejection.self) {
@@ -35,7 +37,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     #expect(try admit(host("late", 9), to: gapped).podRangeIndex == 1)
   }
 
-  @Test func `lets a host be replaced once, by a token for that host`() throws {
+  @Test func `lets a host be replaced only once, with a token for that host`() throws {
     func replace(in list: HostList, as uid: String, token name: String?) throws -> Host {
       try list.admit(
         host("h2", 3), as: uid, podRange: range, apiAddress: nil,
@@ -57,7 +59,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     #expect(try admit(host("h2", 3), to: list) == list["h2"])
   }
 
-  @Test func `takes nothing from an applicant but its name, address and roles`() throws {
+  @Test func `accepts only the name, address and roles from a joining host`() throws {
     var joiningHost = host("c", 7, .all)
     (joiningHost.uid, joiningHost.podRangeIndex) = ("chosen", 3)
     let admitted = try admit(joiningHost, to: HostList())
@@ -81,7 +83,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     #expect(rejection?.message.contains(reason) == true)
   }
 
-  @Test func `keeps the last host that serves in a role`() throws {
+  @Test func `rejects the removal of the last serving host of a role`() throws {
     var joining = host("joining", 4, .all)
     joining.isServing = false
     let list = HostList([host("a", 1, .all), host("b", 2, .store), host("n", 3), joining])
@@ -95,7 +97,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     #expect(HostList(list.json) == list)
   }
 
-  @Test func `has roles that read as they are typed`() {
+  @Test func `host roles are parsed from and formatted as comma-separated names`() {
     #expect(HostRoles("node, store") == [.store, .node] && HostRoles("all") == .all)
     #expect(HostRoles("") == nil && HostRoles("master") == nil)
     #expect("\(HostRoles.all)" == "store,control-plane,node")
@@ -105,7 +107,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
 @Suite struct `A join token` {
   private let text = "000102.030405060708090a0b0c." + String(repeating: "ab", count: 16)
 
-  @Test func `is made of its randomness and the start of the fingerprint`() {
+  @Test func `consists of its random bytes and a prefix of the CA fingerprint`() {
     let fingerprint = String(repeating: "ab", count: 32)
     let token = JoinToken(random: Bytes(Array(0..<13)), fingerprint: fingerprint)
     #expect("\(token)" == text && token.matchesPin(fingerprint: fingerprint))
@@ -114,7 +116,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
         fingerprint: String(repeating: "ab", count: 15) + "ac" + fingerprint.prefix(32)))
   }
 
-  @Test func `is read as people paste it, and never with a shorter pin`() {
+  @Test func `is parsed despite pasted whitespace and case, but not with a shorter pin`() {
     #expect(
       JoinToken(" " + text.uppercased().replacing(".AB", with: ".\r\nAB") + "\n")?.description
         == text)
@@ -125,7 +127,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     }
   }
 
-  @Test func `admits only its roles, by its secret, until its end`() {
+  @Test func `grants only its roles, requires its secret, and expires`() {
     let grant = JoinGrant(digest: "d", roles: [.store, .node], expiry: WallTime(milliseconds: 10))
     let (before, end) = (WallTime(milliseconds: 9), WallTime(milliseconds: 10))
     #expect(grant.rejectionReason(to: .node, digest: "d", at: before) == nil)
@@ -147,7 +149,9 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     ("1.4.0", .store, true),
     ("1.3.0", .all, false), ("1.7.0", .all, false), ("", .node, false),
   ])
-  func `beside a control plane of 1_5`(version: String, roles: HostRoles, isAllowed: Bool) {
+  func `a control plane of version 1_5 accepts only versions within the skew policy`(
+    version: String, roles: HostRoles, isAllowed: Bool
+  ) {
     #expect(
       (VersionSkew.violation(to: version, roles: roles, controlPlane: "1.5.2") == nil) == isAllowed)
   }
@@ -155,13 +159,14 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
   @Test(arguments: [
     ("0.1.0", false), ("0.1.5", false), ("0.1.6", true), ("0.1.10", true), ("0.2.0", true),
   ])
-  func `a cluster with BGP refuses versions that would ignore it`(version: String, isAllowed: Bool)
-  {
+  func `a cluster with BGP rejects versions that do not support BGP`(
+    version: String, isAllowed: Bool
+  ) {
     #expect((VersionSkew.bgpViolation(version: version) == nil) == isAllowed)
   }
 
   @Test(arguments: [HostRoles.node, .controlPlane])
-  func `this version works with the released one`(roles: HostRoles) {
+  func `this version is compatible with the released version`(roles: HostRoles) {
     #expect(
       VersionSkew.violation(to: "0.1.0", roles: roles, controlPlane: ProductVersion.text) == nil)
     #expect(

@@ -34,7 +34,8 @@ private struct SettingsHost {
     return try #require(ClusterSettings(settings.json))
   }
 
-  @Test func `replace inherited values and keep overrides, whatever step is interrupted`() throws {
+  @Test func `an update replaces inherited values and keeps overrides, even if interrupted`() throws
+  {
     let first = try updated(ClusterSettings(), ["a": "1", "b": "1", "c": "1", "d": "1"])
     let second = try updated(first, ["a": "2", "b": "2", "d": ""])
     let third = try updated(second, ["a": "3"])
@@ -49,7 +50,7 @@ private struct SettingsHost {
     }
   }
 
-  @Test func `apply again when an override is removed`() throws {
+  @Test func `settings are applied again when a host's override is removed`() throws {
     let settings = try updated(ClusterSettings(), ["a": "1"])
     var host = SettingsHost(["a": "own"])
     try host.apply(settings)
@@ -57,7 +58,7 @@ private struct SettingsHost {
     #expect(!host.applied.isCurrent(settings.id, local: [:]))
   }
 
-  @Test func `reach one host at a time, and none after a failure`() {
+  @Test func `hosts apply an update one at a time, and none starts after a failure`() {
     var (first, second) = (host("a", 1), host("b", 2))
     (first.uid, second.uid) = ("1", "2")
     var failed = HostAgentReport(version: "1.0.0")
@@ -75,7 +76,7 @@ private struct SettingsHost {
       [first, second].map(rollout("y", ["1": failed], lock: nil).state) == [.pending, .unsupported])
   }
 
-  @Test func `are reported without control characters`() {
+  @Test func `a host's failure reason is reported without control characters`() {
     let json: JSONValue = ["version": "1", "state": "failed", "reason": "a\u{1B}[2Jb\nlog"]
     #expect(HostAgentReport(json)?.reason == "a?[2Jb")
   }

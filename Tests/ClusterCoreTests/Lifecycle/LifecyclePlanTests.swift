@@ -24,7 +24,7 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
     #expect(try plan.initSteps().first == .deleteJoinFiles)
   }
 
-  @Test func `the only member does not start without its data`() throws {
+  @Test func `the only store member does not start without its data`() throws {
     var plan = StartPlan(host: record("a", 1))
     plan.memberDirectory = "/d"
     #expect(try plan.steps().contains(.announce))
@@ -116,7 +116,9 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
   }
 
   @Test(arguments: [2, nil] as [Int64?])
-  func `it does not wait for a current host, or for a version that reports no CAs`(reported: Int64?)
+  func `a promotion does not wait for an up-to-date host, or one that reports no CAs`(
+    reported: Int64?
+  )
     throws
   {
     let steps = try plan(day: 2451, reported: reported).steps(from: introduced, isRequested: true)
@@ -128,7 +130,7 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
     #expect(plan(day: 2451, reported: 1).nextTime(from: introduced) == time(day: 3050))
   }
 
-  @Test func `a cluster that was off for years does not take two steps at once`() throws {
+  @Test func `a cluster that was off for years performs only one rotation step`() throws {
     let old = CARotationState(signer: lifetime(0, 3650))
     #expect(try plan(day: 3500, reported: 2).steps(from: old, isRequested: false) == [.introduce])
   }

@@ -102,7 +102,7 @@ private struct SimulatedSupervisor {
     #expect(delays == [0, 250, 500, 1000, 2000, 4000, 8000, 16_000, 30_000, 30_000])
   }
 
-  @Test func `restarts at once after a long run or a requested exit`() {
+  @Test func `restarts a process immediately after a long run or a requested exit`() {
     for (seconds, wasRequested) in [(31, false), (1, true)] {
       var host = SimulatedSupervisor()
       host.exit()
@@ -130,7 +130,7 @@ private struct SimulatedSupervisor {
     #expect(host.starts.count == 1)
   }
 
-  @Test func `restarts a hung process, but not early`() {
+  @Test func `restarts a hung process, but not before the failure threshold`() {
     let cases: [(SimulatedSupervisor.Behavior, LivenessCheck.Failure, Int)] = [
       (.stopped, .stopped, 80), (.deadlocked, .blocked, 80), (.spinning, .spinning, 300),
     ]
@@ -145,7 +145,7 @@ private struct SimulatedSupervisor {
     }
   }
 
-  @Test func `allows a slow start, but not an endless one`() {
+  @Test func `tolerates a slow start, but kills a process that never finishes starting`() {
     for (behavior, seconds) in [(SimulatedSupervisor.Behavior.spinning, 3600), (.deadlocked, 600)] {
       var host = SimulatedSupervisor(startsAs: behavior)
       host.run(seconds: seconds)
@@ -167,7 +167,7 @@ private struct SimulatedSupervisor {
   }
 
   @Test(arguments: 0..<24 as Range<UInt64>)
-  func `kills nothing during overload, suspension or its own pause, and recovers from any hang`(
+  func `kills no process during overload, suspension or a pause, and recovers from hangs`(
     seed: UInt64
   ) {
     var random = PRNG(seed: seed)

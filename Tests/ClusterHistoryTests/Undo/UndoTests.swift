@@ -24,7 +24,9 @@ import Testing
   }
 
   @Test(arguments: ["erased", "fewer ready pods"])
-  func `breaks a rule if it ignores conflicts or readiness`(violation: String) throws {
+  func `the simulation finds a violation if the undo ignores conflicts or readiness`(
+    violation: String
+  ) throws {
     var options = UndoRun.Options()
     if violation == "erased" { options.isForced = true } else { options.waitsUntilReady = false }
     let isFound = try (1...200).contains { seed in

@@ -9,13 +9,14 @@ import Testing
     ("*\n!src", ".git/HEAD", "src/a"), ("*.md\n! R*.md\nRx.md", "Rx.md", "Ra.md"),
     ("\u{FEFF}a \r\n#b\r\n", "a", "#b"), (#"\*(1)+$"#, "*(1)+$", "a(1)+$"), ("a/**", "a/b/c", "a"),
   ])
-  func `patterns match as Docker's do`(text: String, ignored: String, included: String) throws {
+  func `ignore patterns match as in Docker`(text: String, ignored: String, included: String) throws
+  {
     let rules = try IgnoreRules(text)
     #expect(rules.ignores(ignored))
     #expect(!rules.ignores(included))
   }
 
-  @Test func `an ignored folder is searched only for exceptions`() throws {
+  @Test func `an ignored directory is searched only if it may contain exceptions`() throws {
     let rules = try IgnoreRules("*\n!target/lib*/*.jar")
     let searched = ["target", "target/libs", "target/classes", "tar"].filter(
       rules.mayHaveExceptions)
@@ -28,12 +29,12 @@ import Testing
     "FROM a\nARG P=80\nENV A=1 PORT=\"$P\"\nEXPOSE ${PORT}", "FROM a\nENV P 80\nEXPOSE $P",
     "FROM a\nEXPOSE ${P:-80}", "FROM a\nARG GIVEN=1\nEXPOSE $GIVEN",
   ])
-  func `the last stage's port is found`(text: String) throws {
+  func `the exposed port of the last stage is found`(text: String) throws {
     #expect(try planLastStage(of: text).port == 80)
     #expect(try planLastStage(of: text + "\nFROM scratch").port == nil)
   }
 
-  @Test func `no text traps a reader`() {
+  @Test func `random text never crashes a parser`() {
     let pieces = ["FROM ", "ENV ", "ARG ", "EXPOSE "] + "a*?[]\\/!\n =${:-^é".map(String.init)
     var random = PRNG(seed: 1)
     for _ in 0..<2000 {

@@ -17,7 +17,7 @@ func planLastStage(of text: String) throws -> StagePlan {
 }
 
 @Suite struct `A Dockerfile` {
-  @Test func `in UTF-16 is refused with its encoding as the cause`() {
+  @Test func `is rejected with an encoding error if it is in UTF-16`() {
     let text = String(decoding: [0xFF, 0xFE] + "FROM a".utf8.flatMap { [$0, 0] }, as: UTF8.self)
     let error = #expect(throws: (any Error).self) { try Dockerfile(text) }
     #expect("\(error as Any)".contains("save it as UTF-8"))
@@ -36,7 +36,7 @@ func planLastStage(of text: String) throws -> StagePlan {
     "RUN <<END", "COPPY a b", "COPY --unknown a b", "COPY a", "RUN --mount=type=ssh a",
     "ENV A=${B:?}",
   ])
-  func `names the line of an error`(line: String) {
+  func `reports the line number of an error`(line: String) {
     let failure = #expect(throws: Dockerfile.Failure.self) {
       try planLastStage(of: "FROM a\n\n\(line)\n")
     }

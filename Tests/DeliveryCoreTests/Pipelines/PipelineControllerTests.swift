@@ -8,7 +8,7 @@ import Testing
 
 @Suite struct PipelineControllerTests {
   @Test(arguments: UInt64(1)...20)
-  func `each commit is released once and in order, wherever the controller dies`(seed: UInt64) {
+  func `each commit is released once and in order, even if the controller is killed`(seed: UInt64) {
     var world = PipelineFixture()
     world.crashRandom = PRNG(seed: seed)
     world.push("c1")
@@ -24,7 +24,7 @@ import Testing
     #expect(world.history.count { $0.method == "PATCH" } == 2)
   }
 
-  @Test func `a failed test delivers nothing, and tells whose change it was`() {
+  @Test func `a failed test stops the release, and the report names the commit's author`() {
     var world = PipelineFixture()
     world.push("c1")
     world.build("web-1")
@@ -39,7 +39,7 @@ import Testing
     #expect(steps == ["build", "notify", "test", "watch"])
   }
 
-  @Test func `a canary that was taken back is not started again`() {
+  @Test func `a canary that was rolled back is not started again`() {
     var world = PipelineFixture(["deploy": ["kind": "Rollout"]])
     world.push("c1")
     world.deliver("web-1")
@@ -49,7 +49,7 @@ import Testing
     #expect(world.image == "old")
   }
 
-  @Test func `a Deployment that a Rollout owns is left alone`() {
+  @Test func `a Deployment that a Rollout owns is not modified`() {
     var world = PipelineFixture()
     world.change(.deployments, "web", ["metadata": ["ownerReferences": [["kind": "Rollout"]]]])
     world.push("c1")
@@ -58,7 +58,7 @@ import Testing
     #expect(world.image == "old")
   }
 
-  @Test func `a mended version overtakes a rollout that is stuck`() {
+  @Test func `a newer release supersedes a rollout that is stuck`() {
     var world = PipelineFixture()
     for number in 1...2 {
       world.push("c\(number)")
@@ -68,7 +68,7 @@ import Testing
     #expect(world.image == "image-of-web-2")
   }
 
-  @Test func `a late approval does not bring an older version back`() {
+  @Test func `a late approval does not redeploy an older version`() {
     var world = PipelineFixture(["deploy": ["approval": "Manual"]])
     for number in 1...2 {
       world.push("c\(number)")
@@ -81,7 +81,7 @@ import Testing
     #expect(world.image == "image-of-web-2")
   }
 
-  @Test func `old releases go, but for the last success`() {
+  @Test func `old releases are deleted, except the last successful one`() {
     var world = PipelineFixture(["historyLimit": 2, "deploy": .null, "notify": .null])
     world.push("c1")
     world.deliver("web-1")
@@ -92,7 +92,7 @@ import Testing
     #expect(world.releases.map(\.name) == ["web-1", "web-4", "web-5"])
   }
 
-  @Test func `a repository that comes back unchanged starts no release`() {
+  @Test func `a repository that becomes reachable again without changes starts no release`() {
     var world = PipelineFixture()
     world.push("c1")
     for _ in 1...3 { world.finishJobs("web-watch", code: 1, results: ["watch": "no route"]) }

@@ -29,7 +29,7 @@ import Testing
     "POST /v2/shop/web/blobs/uploads/", "PATCH /v2/shop/web/blobs/uploads/1-2?_state=a%3D",
     "PUT /v2/shop/deep/web/manifests/latest",
   ])
-  func `a pod pulls anything and pushes below its namespace`(line: String) throws {
+  func `a pod may pull any image, and push only under its own namespace`(line: String) throws {
     try request(line).authorize(by: review())
   }
 
@@ -39,17 +39,19 @@ import Testing
     "PUT /v2/shop/%2e%2e/bank/manifests/1", "PUT /v2/shop//manifests/1", "GET /v2/_catalog",
     "DELETE /v2/shop/web/manifests/sha256:ab", "GET /",
   ])
-  func `all else is forbidden`(line: String) {
+  func `all other requests are forbidden`(line: String) {
     #expect(rejectionStatus(of: line, by: review()) == .forbidden)
   }
 
-  @Test func `only a service account's token for the registry counts`() {
+  @Test func `only a service account token with the registry's audience is accepted`() {
     for other in [review(of: "oidc:team:shop:ada"), review(for: "api"), ["status": [:]]] {
       #expect(rejectionStatus(of: "GET /v2/", by: other) == .unauthorized)
     }
   }
 
-  @Test func `the password takes the token's place, for one request`() throws {
+  @Test func `the gateway replaces the token with the registry password for a single request`()
+    throws
+  {
     let fields = "Authorization: Basic cG9kOnQ=\r\nConnection: keep-alive\r\n"
     let request = try request("GET /v2/", fields: fields)
     #expect(try request.review()["spec"]?["token"] == "t")

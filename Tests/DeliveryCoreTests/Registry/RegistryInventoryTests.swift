@@ -7,7 +7,7 @@ func digest(_ number: Int) -> ContentDigest {
   ContentDigest(sha256: Bytes([UInt8](repeating: UInt8(number), count: 32)))
 }
 
-@Suite struct `The garbage of a registry` {
+@Suite struct `Registry garbage collection` {
   /// Index 1 has the manifests 2 and 3, with the layers 4 and 5. Blob 6 is unreferenced.
   private var inventory = RegistryInventory()
 
@@ -27,34 +27,34 @@ func digest(_ number: Int) -> ContentDigest {
     return (0..<40).filter { found.contains(digest($0)) }
   }
 
-  @Test func `has untagged images only if the user has said so`() {
+  @Test func `collects untagged images only if a retention period is set`() {
     #expect(garbage(untagged: nil) == [6])
     #expect(garbage() == [1, 2, 3, 4, 5, 6])
   }
 
-  @Test mutating func `has no manifest of a tagged index`() {
+  @Test mutating func `keeps the manifests of a tagged index`() {
     inventory.tags = [.init(current: digest(1), history: [])]
     #expect(garbage() == [6])
   }
 
-  @Test mutating func `has a blob only after its push window`() {
+  @Test mutating func `collects a blob only after its push window`() {
     inventory.blobs[digest(5)] = time(90)
     inventory.blobs[digest(6)] = time(91)
     #expect(garbage() == [1, 2, 3, 4, 5])
   }
 
-  @Test func `has nothing that a request under way needs`() {
+  @Test func `keeps everything that an in-flight request needs`() {
     #expect(garbage(inUse: [2, 6]) == [1, 3, 5])
   }
 
-  @Test mutating func `has no image that a tag has only just left`() {
+  @Test mutating func `keeps an image whose tag has recently moved to another image`() {
     let history = [(digest: digest(3), since: time(0)), (digest: digest(2), since: time(60))]
     inventory.tags = [.init(current: digest(2), history: history)]
     #expect(garbage() == [1, 6])
     #expect(garbage(untagged: .seconds(30)) == [1, 3, 5, 6])
   }
 
-  @Test mutating func `never has a part of a manifest that stays`() {
+  @Test mutating func `never collects a blob that a retained manifest references`() {
     for seed in UInt64(0)..<200 {
       var random = PRNG(seed: seed)
       for number in 0..<40 { inventory.blobs[digest(number)] = time(random.below(101)) }
@@ -72,7 +72,7 @@ func digest(_ number: Int) -> ContentDigest {
     "", "[]", #"{"schemaVersion":1,"fsLayers":[]}"#,
     #"{"schemaVersion":2,"layers":[{"digest":"sha512:00"}]}"#,
   ])
-  func `is not guessed from a manifest that is not understood`(text: String) {
+  func `fails on a manifest that it cannot parse`(text: String) {
     #expect(throws: RegistryError.unreadableManifest(digest(1))) {
       try RegistryInventory.references(of: digest(1), in: Bytes(text))
     }

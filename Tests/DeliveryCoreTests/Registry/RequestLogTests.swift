@@ -3,7 +3,7 @@ import DeliveryCore
 import ImageStoreCore
 import Testing
 
-@Suite struct `The log of docker-registry` {
+@Suite struct `The docker-registry request log` {
   private var log = RequestLog()
   private var effects: [RequestLog.Effect] = []
 
@@ -23,7 +23,7 @@ import Testing
   }
 
   @Test(arguments: ["sha256:", "uploads/1?_state=x&digest=sha256%3A", "uploads/?mount=sha256%3a"])
-  mutating func `protects a blob from the beginning of its request`(form: String) {
+  mutating func `protects a blob from the start of its request`(form: String) {
     let target = "/v2/manifests/blobs/" + form + digest(1).hex
     for byte in line("PUT", target) { receive([byte]) }
     #expect(effects == [.markUsed(digest(1))])
@@ -32,21 +32,21 @@ import Testing
     #expect(log.digestsInUse.isEmpty && log.isComplete)
   }
 
-  @Test mutating func `tells while a manifest is being written`() {
+  @Test mutating func `reports whether a manifest is being written`() {
     receive(line("PUT", "/v2/app/manifests/1"))
     #expect(log.isChangingManifest)
     receive(line("PUT", "/v2/app/manifests/1", status: 400))
     #expect(!log.isChangingManifest)
   }
 
-  @Test mutating func `is not trusted once a request has succeeded unannounced`() {
+  @Test mutating func `is marked incomplete if a request succeeds without a start line`() {
     receive(line("GET", "/v2/", status: 401))
     #expect(log.isComplete)
     receive(line("GET", "/v2/", status: 200))
     #expect(!log.isComplete)
   }
 
-  @Test mutating func `is understood again after any damaged line`() {
+  @Test mutating func `is parsed correctly again after any corrupt line`() {
     var random = PRNG(seed: 1)
     let validLine = line("HEAD", "/v2/app/blobs/\(digest(2))")
     for _ in 0..<1000 {

@@ -7,7 +7,7 @@ import Testing
 
 @testable import DeliveryCore
 
-@Suite struct `The keys of the rollout controller` {
+@Suite struct `The work keys of the rollout controller` {
   private var cache = ControllerCache()
 
   init() {
@@ -35,7 +35,7 @@ import Testing
     return Set(changes.flatMap { RolloutController().keys(old: $0.old, new: $0.new, in: cache) })
   }
 
-  @Test mutating func `are those of one application`() {
+  @Test mutating func `a change produces only the keys of its own application`() {
     let web = Set(
       [Kind.deployment, .service].map { WorkKey.object(ObjectKey($0, namespace: "a", name: "web")) }
     )

@@ -45,7 +45,7 @@ import Testing
     advance()
   }
 
-  @Test mutating func `waits for pods, pauses and the gate, in this order`() {
+  @Test mutating func `waits for pods, then for pauses, then for the analysis`() {
     #expect(weights == ["a": 100, "b": 0] && progress.attempt?.pendingRuns.isEmpty == true)
     supplyPods()
     advance(seconds: 9)
@@ -65,7 +65,7 @@ import Testing
     #expect(progress.stable == "b" && progress.isSteady(in: workload))
   }
 
-  @Test mutating func `takes a canary back even while paused, and tries it again when told`() {
+  @Test mutating func `rolls back a failed canary even while paused, and retries it on request`() {
     supplyPods()
     workload.isPaused = true
     measure(.bad("0.5"))
@@ -79,14 +79,14 @@ import Testing
     #expect(progress.attempt?.candidate == "b" && progress.failure == nil)
   }
 
-  @Test mutating func `takes back a version whose pods never come`() {
+  @Test mutating func `rolls back a version whose pods never become available`() {
     advance(seconds: 599)
     #expect(progress.rolledBack == nil)
     advance(seconds: 1)
     #expect(progress.rolledBack == "b")
   }
 
-  @Test mutating func `undoes to the last good version, never to one that was taken back`() {
+  @Test mutating func `undoes to the last good version, and never to one that was rolled back`() {
     grant(.promoteFully)
     supplyPods()
     workload.target = "c"
@@ -99,7 +99,9 @@ import Testing
   }
 
   @Test(arguments: 1...20 as ClosedRange<UInt64>)
-  mutating func `never gives weight beyond pods, and loses nothing in its status`(seed: UInt64) {
+  mutating func `never routes more traffic than pods can serve, and round-trips its status`(
+    seed: UInt64
+  ) {
     var random = PRNG(seed: seed)
     for _ in 0..<200 {
       switch random.below(6) {

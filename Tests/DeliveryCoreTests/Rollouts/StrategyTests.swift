@@ -8,8 +8,8 @@ import Testing
 let errorGate =
   "{name: errors, successCondition: result < 0.05, provider: {prometheus: {query: q}}}"
 
-@Suite struct `A strategy` {
-  @Test func `reads steps as Argo Rollouts spells them, and ends at 100`() throws {
+@Suite struct `A rollout strategy` {
+  @Test func `parses steps in the Argo Rollouts format, and ends at weight 100`() throws {
     let strategy = try Strategy(
       """
       canary:
@@ -38,11 +38,11 @@ let errorGate =
     ("canary: {analysis: {}}", ".canary.analysis.metrics"),
     ("blueGreen: {autoPromotionEnabled: 'false'}", ".blueGreen.autoPromotionEnabled"),
   ])
-  func `names the field that has a mistake`(text: String, path: String) {
+  func `reports the path of an invalid field`(text: String, path: String) {
     #expect(#expect(throws: JSONFieldError.self) { try Strategy(text) }?.path == "strategy" + path)
   }
 
-  @Test func `is refused or whole, whatever bytes are changed`() {
+  @Test func `is either rejected or complete after random byte changes`() {
     var random = PRNG(seed: 1)
     let valid = Array("canary: {steps: [{setWeight: 5}], analysis: {metrics: [\(errorGate)]}}".utf8)
     for _ in 0..<3000 {
@@ -58,7 +58,7 @@ let errorGate =
     ("result < 0.05", ["0.01", "0.05"], false), ("result < 0.05", [], false),
     ("result != 1", ["NaN"], false), ("result < 0.05", ["+Inf"], false),
   ])
-  func `passes a gate only on numbers within its bound`(
+  func `passes a success condition only if all values are numbers within its bound`(
     text: String, values: [String], passes: Bool
   ) throws {
     let condition = try SuccessCondition(JSONField(.string(text), path: ""))

@@ -10,7 +10,7 @@ import Testing
     ("${SET:+b}|${EMPTY:+b}|${EMPTY+b}", "b||b"), ("${UNSET:-${EMPTY:-$SET}}", "a"),
     ("$$SET $1 5$", "$SET $1 5$"), ("${SET:-${UNSET:?unused}}", "a"),
   ])
-  func `variables are replaced`(written: String, expected: String) throws {
+  func `variables are interpolated`(written: String, expected: String) throws {
     let directory = ProjectFixture(
       web: "command: '\(written)'", otherFiles: [".env": "SET=a\nEMPTY="])
     #expect(try directory.web()["command"]?.string == expected)
@@ -20,7 +20,9 @@ import Testing
     ("\u{FEFF}export A = b c # why\r\n", "b c"), ("A=b#c", "b#c"), (#"A='$B\n' # why"#, #"$B\n"#),
     ("B=1\nA=\"$B\\n\\$B\"", "1\n$B"), ("A=\"two\r\nlines\"", "two\nlines"), ("#\nA= # none", ""),
   ])
-  func `an env_file is read as people save it`(text: String, value: String) throws {
+  func `env_file accepts quotes, comments, export and Windows line endings`(
+    text: String, value: String
+  ) throws {
     let directory = ProjectFixture(web: "env_file: web.env", otherFiles: ["web.env": text])
     #expect(try directory.web()["environment"]?["A"]?.string == value)
   }
@@ -34,7 +36,7 @@ import Testing
     #expect(web["volumes"]?.array?.map { $0["source"]?.string } == ["/srv/a/b", #"/mnt/a\b"#])
   }
 
-  @Test func `the shell beats .env, and environment beats env_file`() throws {
+  @Test func `the shell overrides .env, and environment overrides env_file`() throws {
     var directory = ProjectFixture(
       web: "env_file: [.env, {path: none, required: false}]", "environment: [A, B=own]",
       otherFiles: [".env": "A=file\nB=file\nC=file"])
@@ -53,19 +55,19 @@ import Testing
     #expect(web["volumes"] == [["type": "bind", "source": "/home/ada/b", "target": "/data"]])
   }
 
-  @Test func `plain words keep their spelling`() throws {
+  @Test func `unquoted values such as Y, 022 and 8.0 are not converted`() throws {
     let web = try ProjectFixture(web: "environment: {EULA: Y, UMASK: 022, TAG: 8.0, N: no, ON: 1}")
       .web()
     #expect(web["environment"] == ["EULA": "Y", "UMASK": "022", "TAG": "8.0", "N": "no", "ON": 1])
   }
 
-  @Test func `a key beats an anchor that is merged after it`() throws {
+  @Test func `an explicit key overrides an anchor that is merged after it`() throws {
     let directory = ProjectFixture(
       "x-all: &all {image: a, user: b}\nservices: {web: {image: c, <<: *all}}")
     #expect(try directory.web() == ["image": "c", "user": "b"])
   }
 
-  @Test func `tags remove and replace what an earlier file says`() throws {
+  @Test func `the tags reset and override remove and replace values of an earlier file`() throws {
     let override = "services: {web: {ports: !reset [], cap_add: !override [B]}, db: !reset null}"
     let directory = ProjectFixture(
       "services: {web: {image: a, ports: [80], cap_add: [A]}, db: {image: a}}",
@@ -73,7 +75,7 @@ import Testing
     #expect(try directory.project().file["services"] == ["web": ["image": "a", "cap_add": ["B"]]])
   }
 
-  @Test func `extended and included files keep their folders and lines`() throws {
+  @Test func `extended and included files keep their base directories and line numbers`() throws {
     let other = ["lib/base.yaml": "services:\n  base:\n    build: app\n    cpuset: '1'"]
     let extending = ProjectFixture(
       web: "extends: {file: lib/base.yaml, service: base}", otherFiles: other)
@@ -83,7 +85,7 @@ import Testing
     }
   }
 
-  @Test func `profiles and names choose services, after their dependencies`() throws {
+  @Test func `profiles and names select services, ordered after their dependencies`() throws {
     let directory = ProjectFixture(
       "services: {tool: {image: a, profiles: [debug], links: [db]}, db: {image: a}, web: {image: a}}"
     )
@@ -106,13 +108,13 @@ import Testing
     (#"env_file: C:\a"#, "drive letters"), ("volumes: ['c:/a:ro']", "volume c is undefined"),
     ("deploy: [a]", "a mapping"), ("healthcheck: [{test: a}]", "a mapping"),
   ])
-  func `a mistake is named with its line`(key: String, expectedMessage: String) throws {
+  func `an error is reported with its line number`(key: String, expectedMessage: String) throws {
     let finding = try #require(ProjectFixture(web: key).findings.first)
     #expect(finding.isError && finding.location == "compose.yaml:4")
     #expect(finding.message.contains(expectedMessage))
   }
 
-  @Test func `a tmpfs is read-only on request, and its ignored options are named`() throws {
+  @Test func `a tmpfs is read-only on request, and its ignored options are reported`() throws {
     let project = try ProjectFixture(web: "tmpfs: ['/t:ro,noexec,size=1m,mode=700', '/u:rw']")
       .project()
     let mounts = try #require(project.service(named: "web")).mounts
@@ -127,7 +129,8 @@ import Testing
     #expect(directory.findings.isEmpty)
   }
 
-  @Test func `a damaged file is refused, or its config makes the same objects`() throws {
+  @Test func `a mutated file is rejected, or its canonical form produces the same objects`() throws
+  {
     let directory = ProjectFixture(
       web: "ports: ['[::1]:80-81:90-91/udp', 7]", "volumes: ['./a:/b:ro', /c]", "user: 'a:1'",
       "command: sh -c \"echo $$A ${B:-c}\"", "environment: [A=1, HOME]", "tmpfs: /t:size=1m",

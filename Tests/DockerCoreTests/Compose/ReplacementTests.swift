@@ -28,7 +28,9 @@ private func project(restart: String) throws -> (Translation, workload: JSONValu
   }
 
   @Test(arguments: ["'no'", "always"])
-  func `leaves a stopped service that has its files`(restart: String) throws {
+  func `an interrupted replacement leaves a stopped service that keeps its files`(restart: String)
+    throws
+  {
     let (translation, workload) = try project(restart: restart)
     let after = inventory([try placeholder(of: workload)])
     let found = try #require(after.workloads.first)
@@ -39,7 +41,7 @@ private func project(restart: String) throws -> (Translation, workload: JSONValu
     #expect(found.startWrite.body == workload)
   }
 
-  @Test func `is over once a workload of any kind exists`() throws {
+  @Test func `the saved copy is ignored once a workload of any kind exists`() throws {
     let pod = try placeholder(of: project(restart: "'no'").workload)
     let workloads = inventory([pod, try project(restart: "always").workload]).workloads
     #expect(workloads.map(\.address.kind) == ["Deployment"])
@@ -51,7 +53,7 @@ private func project(restart: String) throws -> (Translation, workload: JSONValu
       ["kind": "Secret", "apiVersion": "v1"], ["metadata": ["namespace": "kube-system"]],
       ["metadata": ["name": "other"]],
     ] as [JSONValue])
-  func `is not assumed for the copy of another object`(change: JSONValue) throws {
+  func `a saved copy of another object is ignored`(change: JSONValue) throws {
     let pod = try placeholder(of: project(restart: "'no'").workload)
     let key = "compose.keelson.dev/saved-workload"
     let copy = try JSONValue(parsing: Bytes(#require(pod.annotation(key)))).merging(change)
@@ -79,7 +81,7 @@ private func project(restart: String) throws -> (Translation, workload: JSONValu
     return try #require(inventory([job] + pods).workloads.first)
   }
 
-  @Test func `is active until its controller has no more pods to create`() throws {
+  @Test func `a Job is active until its controller has no more pods to create`() throws {
     for job in [try workload(exits: []), try workload(restart: "on-failure:2", exits: [0, 1])] {
       #expect(job.isActive && job.isStuck)
     }
@@ -89,7 +91,7 @@ private func project(restart: String) throws -> (Translation, workload: JSONValu
     #expect(try !workload(exits: [0, nil]).isStuck)
   }
 
-  @Test func `has an exited replica only if no pod has replaced it`() throws {
+  @Test func `a Job has an exited replica only if no pod has replaced it`() throws {
     #expect(try workload(exits: [1, nil]).hasExitedReplica)
     #expect(try !workload(restart: "on-failure:2", exits: [1, nil, nil]).hasExitedReplica)
     #expect(try !workload(exits: [0, 0]).hasExitedReplica)

@@ -35,7 +35,7 @@ import Testing
     #expect(container["command"] == ["a", "b c", "d e", ""])
   }
 
-  @Test func `a limit reserves nothing`() throws {
+  @Test func `a resource limit does not imply a request`() throws {
     let resources = try container(ProjectFixture(web: "mem_limit: 1.5GB"))["resources"]
     #expect(resources == ["limits": ["memory": "1536Mi"], "requests": ["memory": "0"]])
   }
@@ -60,7 +60,7 @@ import Testing
     #expect(inventory(same.objects).stale(for: same, recreating: false).map(\.kind) == stale)
   }
 
-  @Test func `a service of another profile is no orphan`() throws {
+  @Test func `a service of another profile is not an orphan`() throws {
     let old = try ProjectFixture("services: {a: {image: a}, b: {image: a}}").project()
     let new = try ProjectFixture("services: {a: {image: a, profiles: [debug]}}").project()
     #expect(

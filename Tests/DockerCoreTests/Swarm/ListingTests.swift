@@ -10,7 +10,7 @@ import Testing
     (#"table {{.Name}}\t{{.ID}}"#, ["NAME       ID", "frontend   1"]),
     ("{{.ID}}: {{upper .Name}}", ["1: FRONTEND"]), ("json", [#"{"ID":"1","Name":"frontend"}"#]),
   ])
-  func `a format chooses fields and layout`(format: String, lines: [String]) throws {
+  func `a format selects the fields and the layout`(format: String, lines: [String]) throws {
     #expect(try listing.lines(format: format) == lines)
   }
 
@@ -21,12 +21,13 @@ import Testing
     ("{{if .Absent}}yes{{else}}no{{end}}", "no"), ("{{json .Ports}}", #"[{"Port":80}]"#),
     (#"{{join (split "a:b" ":") "+"}}"#, "a+b"),
   ])
-  func `a template walks an object`(format: String, line: String) throws {
+  func `a template can access the nested fields of an object`(format: String, line: String) throws {
     let object: JSONValue = ["Labels": ["b.c": "2", "a": "1"], "Ports": [["Port": 80]]]
     #expect(try Listing.lines(of: [object], format: format) == [line])
   }
 
-  @Test func `filters of one key are alternatives, and those of two must both hold`() throws {
+  @Test func `filters with the same key are ORed, and those with different keys are ANDed`() throws
+  {
     let found = try FakeSwarm.nodes(3).filtered(by: ["name=n1", "name=n2", "role=worker"])
     #expect(found.map(\.name) == ["n2"])
     #expect(throws: SwarmError.self) { try found.filtered(by: ["colour=red"]) }
@@ -36,7 +37,7 @@ import Testing
     #expect(throws: SwarmError.self) { try listing.lines(format: "{{.Nme}}") }
   }
 
-  @Test func `the beginning of an ID must be unique`() throws {
+  @Test func `an ID prefix must be unique`() throws {
     #expect(try FakeSwarm.nodes(2).find("node", "abc2").name == "n2")
     #expect(throws: SwarmError.ambiguous(noun: "node", prefix: "abc")) {
       try FakeSwarm.nodes(2).find("node", "abc")

@@ -43,7 +43,7 @@ import Testing
     ("--mount dst=/data,sorce=data", "did you mean `source`"), ("--replicas -1", "an integer"),
     ("--mount src=data,dst=/data --constraint node.labels.disk==ssd", "no active node"),
   ])
-  mutating func `a wish that cannot be met is refused`(flags: String, expectedMessage: String) {
+  mutating func `unsupported service flags are rejected`(flags: String, expectedMessage: String) {
     let error = #expect(throws: (any Error).self) { try swarm.run(flags) }
     #expect(error.map { "\($0)".contains(expectedMessage) } == true)
   }
@@ -53,19 +53,21 @@ import Testing
     ("--publish-add 81:81", false),
     ("--force", true), ("--env-rm HOME", true), ("--image nginx:2", true),
   ])
-  mutating func `tasks are replaced only where they change`(flags: String, replaces: Bool) throws {
+  mutating func `tasks are replaced only if their template changes`(flags: String, replaces: Bool)
+    throws
+  {
     try swarm.run("-e HOME -p 80:80")
     let plan = try swarm.run(flags)
     #expect(plan.isUpdate == replaces)
   }
 
-  @Test mutating func `Services that are unwanted or get a virtual IP are deleted first`() throws {
+  @Test mutating func `Services that are obsolete or gain a virtual IP are deleted first`() throws {
     try swarm.run("-p 8080:80")
     let plan = try swarm.run("--publish-rm 80 --expose-add 80")
     #expect(plan.obsolete.map(\.name) == ["web", "web-mesh"])
   }
 
-  @Test mutating func `the mesh follows the nodes`() throws {
+  @Test mutating func `the routing mesh is updated when the nodes change`() throws {
     try swarm.run("-p published=53,target=53,protocol=udp")
     #expect(RoutingMesh(swarm.state).repairWrites.isEmpty)
     swarm.state.nodes = FakeSwarm.nodes(1)
@@ -75,14 +77,14 @@ import Testing
       ])
   }
 
-  @Test mutating func `a record of a later version is not guessed at`() throws {
+  @Test mutating func `a record of a later version is rejected`() throws {
     let text = try swarm.run("").workload.text().replacing(#"version\":1"#, with: #"version\":2"#)
     #expect(throws: SwarmError.unreadableRecord(workload: "swarm/web")) {
       try SwarmService(JSONValue(parsing: Bytes(text)))
     }
   }
 
-  @Test func `random flags are refused, or give a spec that survives its record`() throws {
+  @Test func `random flags are rejected, or produce a spec that survives a round trip`() throws {
     let parts = [
       "", "1", "80", "s", "=", ",", ":", ".", "/", "-", "target=", "node.id==", "é", "9999999999",
     ]
@@ -99,7 +101,7 @@ import Testing
     #expect(acceptedCount > 200)
   }
 
-  @Test func `all that follows the image is its command`() {
+  @Test func `all arguments after the image are its command`() {
     var flags = FlagSet(command: "create")
     SwarmServiceSpec.declareFlags(in: &flags, forUpdate: false)
     let split = flags.split(

@@ -8,7 +8,7 @@ import Testing
 
 extension Conformance {
   /// Init containers, probes and hooks, with real processes.
-  @Suite struct `Pods of many parts` {
+  @Suite struct `Pod lifecycle features` {
     private func putDesiredPod(
       _ node: AgentNode, _ uid: String, spec: JSONValue, isDeleted: Bool = false
     ) async throws {
@@ -36,7 +36,7 @@ extension Conformance {
     }
 
     /// The store's history has every status report, and none may show the pod as ready.
-    @Test func `a command that ends at once is never reported to be ready`() async throws {
+    @Test func `a command that exits immediately is never reported as ready`() async throws {
       try await AgentNode.serving { node, cluster in
         let watch = try cluster.etcdctl().start(
           ["watch", "--prefix", "/nodes/n1/actual/pods/"], in: node.scratch, named: "watch")
@@ -68,7 +68,7 @@ extension Conformance {
       }
     }
 
-    @Test func `init containers, a probe by command and a hook follow one another`() async throws {
+    @Test func `init containers, an exec probe and a lifecycle hook run in order`() async throws {
       try await AgentNode.serving { node, _ in
         let path = node.scratch.path
         let probe: JSONValue = ["exec": ["command": ["test", "-e", .string(path + "/well")]]]
@@ -98,7 +98,7 @@ extension Conformance {
     }
 
     /// The probe takes longer than the delay of a status report, and needs two successes.
-    @Test func `a restart of the agent takes no readiness away`() async throws {
+    @Test func `a ready pod stays ready when the agent restarts`() async throws {
       try await AgentNode.serving { node, cluster in
         let watch = try cluster.etcdctl().start(
           ["watch", "--prefix", "/nodes/n1/actual/pods/"], in: node.scratch, named: "watch")
@@ -125,7 +125,7 @@ extension Conformance {
     }
 
     /// The store's member serves HTTP and grpc.health.v1.Health on its client port.
-    @Test func `probes over the network find a server, or that there is none`() async throws {
+    @Test func `network probes succeed with a server and fail without one`() async throws {
       try await AgentNode.serving { node, cluster in
         let url = try URL(cluster.clientURL(0))
         let port = JSONValue.number(JSONNumber(Int64(url.port ?? 0)))

@@ -7,7 +7,7 @@ import Testing
 extension Conformance {
   /// Tests `keelson pod-supervisor` with real processes, controlled through its files as the agent
   /// does.
-  @Suite struct `A pod's supervisor` {
+  @Suite struct `The pod supervisor` {
     /// A pod's directory, and the files that its processes wrote.
     private struct Pod {
       let scratch: ScratchDirectory
@@ -79,7 +79,9 @@ extension Conformance {
       return !status.isZombie
     }
 
-    @Test func `keeps an exit code and the log, and ends when released`() async throws {
+    @Test func `the supervisor records the exit code and the log, and exits when released`()
+      async throws
+    {
       let pod = try Pod()
       try pod.writeDesiredState(1, pod.shell("echo out; echo err >&2; printf rest; exit 7"))
       let supervisor = try pod.supervisor()
@@ -97,7 +99,7 @@ extension Conformance {
       #expect(try pod.starts().count == 1)
     }
 
-    @Test func `a second supervisor gives way to the first`() async throws {
+    @Test func `a second supervisor exits while the first is running`() async throws {
       let pod = try Pod()
       try pod.writeDesiredState(1, pod.shell("exec sleep 60"))
       let first = try pod.supervisor()
@@ -110,7 +112,7 @@ extension Conformance {
     }
 
     /// Two supervisors start together if an agent is killed while it starts one.
-    @Test func `a second supervisor does not outlast a first that is told to end`() async throws {
+    @Test func `a second supervisor does not outlive a first that is terminated`() async throws {
       let pod = try Pod()
       try pod.writeDesiredState(1, pod.shell("exec sleep 60"))
       let first = try pod.supervisor()
@@ -132,7 +134,7 @@ extension Conformance {
       return targets.count { $0 == "anon_inode:[eventpoll]" } > 1
     }
 
-    @Test func `the request of an agent that has ended makes no supervisor`() async throws {
+    @Test func `a request from an agent that has exited starts no supervisor`() async throws {
       let pod = try Pod()
       let template = "exec \"$0\" supervisor-template --pods \"$1\" --room \"$1$1\""
       // The template starts only after the pipe's writer has exited.
@@ -145,7 +147,7 @@ extension Conformance {
       if let pid = Int32(outcome.output) { try Process(pid: pid).signal(.kill) }
     }
 
-    @Test func `SIGTERM, then SIGKILL after the grace period, and all it started goes too`()
+    @Test func `a stop sends SIGTERM, then SIGKILL after the grace period, also to children`()
       async throws
     {
       let pod = try Pod()
@@ -166,7 +168,7 @@ extension Conformance {
 
     /// Linux allows a user 128 inotify instances by default, which as many pods would exhaust.
     @Test(arguments: ["instances", "watches"])
-    func `it needs no inotify instance`(limit: String) async throws {
+    func `the supervisor needs no inotify instance`(limit: String) async throws {
       let pod = try Pod(AgentNode.keelson(withoutInotify: limit))
       let spec = pod.shell("exec sleep 60")
       try pod.writeDesiredState(1, spec)
@@ -188,7 +190,8 @@ extension Conformance {
       try await supervisor.kill()
     }
 
-    @Test func `killed, its successor adopts what still runs, and no output is lost`() async throws
+    @Test func `a new supervisor adopts the processes of a killed one, and no output is lost`()
+      async throws
     {
       let pod = try Pod()
       let spec = pod.shell("trap 'echo meanwhile' USR1; echo $$; sleep 60 & wait; wait")
@@ -234,7 +237,9 @@ extension Conformance {
     /// Regardless of when the supervisor is killed, an attempt is never started twice, and two
     /// processes of the pod never run at the same time.
     @Test(arguments: 0..<12)
-    func `killed at a seeded moment of a start, nothing runs twice`(seed: Int) async throws {
+    func `no container runs twice if the supervisor is killed during a start`(seed: Int)
+      async throws
+    {
       var random = PRNG(seed: UInt64(seed))
       let pod = try Pod()
       let spec = pod.shell("exec sleep 60")

@@ -8,7 +8,9 @@ import Testing
 extension Conformance {
   /// Tests `keelson agent` with real pods against a store, including kills at the worst times.
   @Suite struct `The node agent` {
-    @Test func `makes a pod so, reports it, and removes it with its report`() async throws {
+    @Test func `the agent starts a pod, reports its status, and removes both on deletion`()
+      async throws
+    {
       try await AgentNode.serving { node, _ in
         try await node.putDesiredPod("u1", "echo hello; exec sleep 60")
         let container = try await node.running("u1")
@@ -33,7 +35,7 @@ extension Conformance {
     }
 
     /// The pods' supervisors may have used all inotify instances before the agent restarts.
-    @Test func `without an inotify instance it does all this, too`() async throws {
+    @Test func `the agent manages pods without an inotify instance`() async throws {
       let keelson = try AgentNode.keelson(withoutInotify: "instances")
       try await AgentNode.serving(keelson: keelson) { node, _ in
         try await node.putDesiredPod("u1", "exec sleep 60")
@@ -49,7 +51,9 @@ extension Conformance {
       }
     }
 
-    @Test func `why a pod's supervisor cannot work stands on the pod`() async throws {
+    @Test func `the reason why a supervisor cannot start is reported in the pod status`()
+      async throws
+    {
       try await AgentNode.serving { node, _ in
         // A directory cannot be used as a lock file.
         let lock = node.directory("u1").lockPath
@@ -81,7 +85,7 @@ extension Conformance {
       }
     }
 
-    @Test func `a failing pod is restarted with growing waits`() async throws {
+    @Test func `a failing pod is restarted with increasing backoff`() async throws {
       try await AgentNode.serving { node, _ in
         try await node.putDesiredPod("u1", "exit 7")
         let waiting = try await node.container("u1", "u1 waits") {
@@ -96,7 +100,7 @@ extension Conformance {
       }
     }
 
-    @Test func `a memory limit is kept, or the node says that it is not`() async throws {
+    @Test func `a memory limit is enforced, or the node reports that it is not`() async throws {
       try await AgentNode.serving { node, _ in
         // tail buffers the last line, which never ends: 200 MB against a limit of 50 MB.
         try await node.putDesiredPod(
@@ -117,7 +121,7 @@ extension Conformance {
       }
     }
 
-    @Test func `a heartbeat of nobody is taken over, another agent's is waited for`()
+    @Test func `the agent takes over an unowned heartbeat, and waits for another agent's`()
       async throws
     {
       try await AgentNode.serving { node, cluster in
@@ -146,7 +150,7 @@ extension Conformance {
       }
     }
 
-    @Test func `a value that is no pod is reported as that`() async throws {
+    @Test func `an invalid desired pod is reported as invalid`() async throws {
       try await AgentNode.serving { node, _ in
         try await node.run(["put", node.desiredKey("u1"), "{\"spec\":{}}"])
         let status = try await eventually("u1 is refused") {
@@ -158,7 +162,7 @@ extension Conformance {
       }
     }
 
-    @Test func `killed, its successor adopts the pods and learns what ended meanwhile`()
+    @Test func `a new agent adopts the pods of a killed one and reports those that exited`()
       async throws
     {
       try await AgentNode.serving { node, _ in
@@ -188,7 +192,7 @@ extension Conformance {
 
     /// Each start appends a line, so a duplicate start is detected.
     @Test(arguments: 0..<8)
-    func `killed with its supervisors at a seeded moment, nothing runs twice`(
+    func `no container runs twice if the agent and supervisors are killed at any time`(
       seed: Int
     ) async throws {
       try await AgentNode.serving { node, _ in
@@ -217,7 +221,7 @@ extension Conformance {
       }
     }
 
-    @Test func `a lost supervisor is replaced, and its processes run on`() async throws {
+    @Test func `a lost supervisor is replaced, and its processes keep running`() async throws {
       try await AgentNode.serving { node, _ in
         func replaceSupervisor() async throws {
           let lost = try #require(try node.supervisor("u1"))
@@ -242,7 +246,8 @@ extension Conformance {
       }
     }
 
-    @Test func `goes on without the store, also after a restart`() async throws {
+    @Test func `the agent keeps running pods without the store, even after a restart`() async throws
+    {
       try await AgentNode.serving { node, cluster in
         try await node.putDesiredPod("u1", "exec sleep 60")
         _ = try await node.running("u1")
@@ -273,7 +278,7 @@ extension Conformance {
       }
     }
 
-    @Test func `its heartbeat is leased, and goes when the agent does`() async throws {
+    @Test func `the heartbeat has a lease, and is removed when the agent stops`() async throws {
       try await AgentNode.serving { node, cluster in
         let etcdctl = try cluster.etcdctl()
         let lease = try await eventually("the heartbeat stands under a lease") { () -> Int64? in
@@ -292,7 +297,7 @@ extension Conformance {
       }
     }
 
-    @Test func `told to stop it ends at once and leaves its pods running`() async throws {
+    @Test func `on SIGTERM the agent exits immediately and leaves its pods running`() async throws {
       try await AgentNode.serving { node, _ in
         try await node.putDesiredPod("u1", "exec sleep 60")
         _ = try await node.running("u1")

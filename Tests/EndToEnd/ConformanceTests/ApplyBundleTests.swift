@@ -4,7 +4,7 @@ import Testing
 
 extension Conformance {
   /// Typical inputs of `keelson apply`: bundles for other systems, directories and URLs.
-  @Suite struct `Bundles that people apply` {
+  @Suite struct `Applying third-party bundles` {
     private struct Fixture {
       let keelson: Program
       let directory: ScratchDirectory
@@ -89,7 +89,9 @@ extension Conformance {
       }
     }
 
-    @Test func `one unknown kind stops the whole, and the rest is taken on request`() async throws {
+    @Test func `an unknown kind fails the whole bundle, unless skipping it is requested`()
+      async throws
+    {
       try await Self.serving { fixture in
         let bundle = try fixture.directory.write(
           "bundle.yaml", Self.configMap("one") + "---\n" + Self.monitor)
@@ -108,7 +110,9 @@ extension Conformance {
       }
     }
 
-    @Test func `two files by a comma, a folder with a kustomization, and -k`() async throws {
+    @Test func `apply accepts comma-separated files and a directory with a kustomization`()
+      async throws
+    {
       try await Self.serving { fixture in
         let directory = "\(fixture.directory.path)/app"
         try Files.makeDirectories(directory)
@@ -139,7 +143,9 @@ extension Conformance {
       }
     }
 
-    @Test func `a manifest by URL, from a server that is verified`() async throws {
+    @Test func `apply fetches a manifest by URL and verifies the server's certificate`()
+      async throws
+    {
       try await Self.serving { fixture in
         let certificates = try await Certificates()
         _ = try fixture.directory.write(
@@ -168,7 +174,7 @@ extension Conformance {
       }
     }
 
-    @Test func `warnings are the API server's, and a long manifest needs --server-side`()
+    @Test func `warnings match the API server's, and a long manifest needs --server-side`()
       async throws
     {
       try await Self.serving { fixture in

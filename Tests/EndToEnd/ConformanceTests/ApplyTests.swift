@@ -6,7 +6,7 @@ import Testing
 extension Conformance {
   /// Tests `keelson apply`, `delete` and `get` against a Keelson store member, without an API
   /// server or reconcilers.
-  @Suite struct `The administrator's commands` {
+  @Suite struct `Administrative commands` {
     private struct Fixture {
       let keelson: Program
       let etcdctl: Program
@@ -65,7 +65,7 @@ extension Conformance {
 
       """
 
-    @Test func `a bad manifest is refused with file, line, path and what was expected`()
+    @Test func `an invalid manifest is rejected with its file, line, path and expected value`()
       async throws
     {
       try await Self.serving { fixture in
@@ -124,7 +124,7 @@ extension Conformance {
       }
     }
 
-    @Test func `objects are created, configured, left alone, shown and deleted`() async throws {
+    @Test func `objects are created, configured, left unchanged, shown and deleted`() async throws {
       try await Self.serving { fixture in
         let keelson = fixture.keelson
         let file = try fixture.write("web.yaml", Self.deployment + "---\n" + Self.pod)
@@ -162,7 +162,7 @@ extension Conformance {
       }
     }
 
-    @Test func `what is not there, and what is no kind`() async throws {
+    @Test func `missing objects and unknown kinds are reported as errors`() async throws {
       try await Self.serving { fixture in
         let rows: [(arguments: [String], status: Int32, errors: String)] = [
           (["get", "po", "x"], 1, "Error from server (NotFound): pods \"x\" not found\n"),
@@ -190,7 +190,8 @@ extension Conformance {
       }
     }
 
-    @Test func `folders, the standard input, lists and deletion by finalizer`() async throws {
+    @Test func `directories, standard input, lists and deletion with finalizers work`() async throws
+    {
       try await Self.serving { fixture in
         let keelson = fixture.keelson
         let directory = "\(fixture.directory.path)/manifests"
@@ -231,7 +232,7 @@ extension Conformance {
       """
 
     /// The messages are those of kube-apiserver 1.33.
-    @Test func `a quota, limits and classes hold for what is applied`() async throws {
+    @Test func `quotas, limit ranges and classes are enforced for applied objects`() async throws {
       try await Self.serving { fixture in
         let keelson = fixture.keelson
         let limits = try fixture.write(
@@ -290,7 +291,8 @@ extension Conformance {
     }
 
     /// If a controller creates service accounts, a Pod must run as one.
-    @Test func `a pod waits for its namespace's account, and is refused without one`() async throws
+    @Test func `a pod waits for its namespace's service account, and is rejected without one`()
+      async throws
     {
       try await Self.serving { fixture in
         let account = """
@@ -316,7 +318,7 @@ extension Conformance {
       }
     }
 
-    @Test func `a watch shows what changes`() async throws {
+    @Test func `get with --watch shows changes`() async throws {
       try await Self.serving { fixture in
         let file = try fixture.write("solo.yaml", Self.pod)
         #expect(try await fixture.keelson.run(["apply", "-f", file]).status == 0)

@@ -4,7 +4,7 @@ import Testing
 
 extension Conformance {
   /// Tests `--auto-compaction-mode` and `--auto-compaction-retention` with etcdctl.
-  @Suite struct `History that goes by itself` {
+  @Suite struct `Automatic compaction` {
     private static let flags = [
       "--auto-compaction-mode", "periodic", "--auto-compaction-retention", "500ms",
     ]
@@ -27,7 +27,7 @@ extension Conformance {
       return try #require(Int64(number))
     }
 
-    @Test func `is refused by members as etcd refuses it`() async throws {
+    @Test func `compacted revisions are rejected with the same errors as in etcd`() async throws {
       let ports = try freePorts(2)
       func errorMessages(_ server: StoreCluster.Server) async throws -> [String] {
         try await StoreCluster.serving(1, server: server, ports: ports, flags: Self.flags) {
@@ -47,7 +47,7 @@ extension Conformance {
       #expect(try await errorMessages(.keelson) == expected)
     }
 
-    @Test func `is none where the flags are wrong, in etcd's words`() async throws {
+    @Test func `invalid compaction flags are rejected with etcd's messages`() async throws {
       let wrong = [
         ["--auto-compaction-mode", "hourly"], ["--auto-compaction-retention", "x"],
         ["--auto-compaction-retention", "5d"], ["--auto-compaction-retention=-1"],
@@ -69,7 +69,9 @@ extension Conformance {
     }
 
     /// Writes 64 MiB of overwrites under a quota of 32 MiB.
-    @Test func `gives memory and disk back, and no quota is met`() async throws {
+    @Test func `compaction frees memory and disk space, so the quota is never reached`()
+      async throws
+    {
       let quota = 32 << 20
       let flags = ["--auto-compaction-retention", "300ms", "--quota-backend-bytes", "\(quota)"]
       try await StoreCluster.serving(3, flags: flags) { cluster in
@@ -131,7 +133,7 @@ extension Conformance {
       try await cluster.awaitHealth(of: 0)
     }
 
-    @Test func `is missed by a component, which lists anew`() async throws {
+    @Test func `a component relists after its watch revision was compacted`() async throws {
       try await StoreCluster.serving(1, flags: Self.flags) { cluster in
         let scratch = try ScratchDirectory()
         let objects = StoreObjects(etcdctl: try cluster.etcdctl())
@@ -159,7 +161,9 @@ extension Conformance {
       }
     }
 
-    @Test func `is missed by an agent, which reads anew and keeps its pods`() async throws {
+    @Test func `an agent relists after its watch revision was compacted, and keeps its pods`()
+      async throws
+    {
       try await AgentNode.serving(flags: Self.flags) { node, cluster in
         try await node.putDesiredPod("pod-a", "sleep 1000")
         try await eventually("the first pod runs") {

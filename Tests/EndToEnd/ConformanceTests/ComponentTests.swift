@@ -6,7 +6,7 @@ import Testing
 extension Conformance {
   /// Runs replicas of `keelson controller-manager` and `scheduler` as processes against a real
   /// store.
-  @Suite struct `Components` {
+  @Suite struct `Control plane components` {
     private let manager = ["controller-manager", "--only", "replicaset,serviceaccount"]
 
     /// Runs `body` with a store, the namespace default, and two replicas, of which the first is the
@@ -40,7 +40,7 @@ extension Conformance {
       }
     }
 
-    @Test func `a standby acts after its leader was killed`() async throws {
+    @Test func `a standby takes over after the leader is killed`() async throws {
       try await withTwoReplicas { _, objects, first, second in
         try await objects.putReplicaSet("web", replicas: 2)
         try await eventually("two pods") { try await objects.pods() == ["web": 2] ? true : nil }
@@ -65,8 +65,7 @@ extension Conformance {
       }
     }
 
-    @Test func `one that is killed and started again gives up its old place at once`() async throws
-    {
+    @Test func `a restarted replica releases its previous lease immediately`() async throws {
       try await StoreCluster.serving(1) { cluster in
         let scratch = try ScratchDirectory()
         let objects = StoreObjects(etcdctl: try cluster.etcdctl())
@@ -102,7 +101,7 @@ extension Conformance {
       }
     }
 
-    @Test func `one told to end withdraws at once, and exits with 0`() async throws {
+    @Test func `on SIGTERM the leader resigns immediately and exits with code 0`() async throws {
       try await withTwoReplicas { _, objects, first, second in
         try first.running.signal(.terminate)
         #expect(try await first.running.waitForExit(within: .seconds(10)) == .exited(code: 0))
@@ -122,7 +121,7 @@ extension Conformance {
     /// A leader that is paused (SIGSTOP) past its lease resumes with half a megabyte of events that
     /// precede the loss of its key. It plans and writes, and the store's fencing check rejects the
     /// write.
-    @Test func `the late write of a leader that slept is refused by the store`() async throws {
+    @Test func `the store rejects a late write from a paused leader`() async throws {
       try await withTwoReplicas { _, objects, first, second in
         try await objects.putReplicaSet("web", replicas: 1)
         try await eventually("a pod") { try await objects.pods() == ["web": 1] ? true : nil }
@@ -156,7 +155,7 @@ extension Conformance {
       }
     }
 
-    @Test func `while nothing changes they read nothing`() async throws {
+    @Test func `components read nothing from the store while nothing changes`() async throws {
       try await StoreCluster.serving(1) { cluster in
         let scratch = try ScratchDirectory()
         let objects = StoreObjects(etcdctl: try cluster.etcdctl())
@@ -189,7 +188,7 @@ extension Conformance {
       }
     }
 
-    @Test func `flags that make no sense are refused with what was expected`() async throws {
+    @Test func `invalid flags are rejected with the expected values`() async throws {
       let keelson = try Program.keelson.get()
       let unknown = try await keelson.run(["controller-manager", "--only", "replicasets"])
       #expect(unknown.status == 2)

@@ -6,8 +6,8 @@ import Testing
 import Transport
 
 extension Conformance {
-  @Suite struct `A member that is told to end` {
-    @Test func `lets its clients go in order`() async throws {
+  @Suite struct `Graceful shutdown of a member` {
+    @Test func `a terminating member closes its client streams gracefully`() async throws {
       try await StoreCluster.serving(1) { cluster in
         let process = try #require(await cluster.process(0))
         let startTime = ContinuousClock.now

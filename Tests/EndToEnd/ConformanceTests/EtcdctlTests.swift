@@ -7,7 +7,7 @@ extension Conformance {
   /// The clusters run one after the other on the same ports, and so have the same IDs.
   @Suite struct `Stock etcdctl` {
     @Test(arguments: [false, true])
-    func `tells no difference to etcd`(secure: Bool) async throws {
+    func `etcdctl prints the same output as with etcd`(secure: Bool) async throws {
       let certificates = secure ? try await Certificates() : nil
       let ports = try freePorts(6)
       func transcript(_ server: StoreCluster.Server) async throws -> Transcript {
@@ -27,7 +27,7 @@ extension Conformance {
       #expect(expected.outputs.count == actual.outputs.count)
     }
 
-    @Test func `watches from a revision with previous values as etcd does`() async throws {
+    @Test func `a watch from a revision with previous values matches etcd`() async throws {
       let ports = try freePorts(2)
       func watched(_ server: StoreCluster.Server) async throws -> [String] {
         try await StoreCluster.serving(1, server: server, ports: ports) { cluster in
@@ -81,7 +81,7 @@ extension Conformance {
       "watch w/ w0 --rev 1",
     ]
 
-    @Test func `an idle watch is told the revision, as etcd tells it`() async throws {
+    @Test func `an idle watch gets progress notifications as in etcd`() async throws {
       func progressOutput(_ server: StoreCluster.Server) async throws -> String {
         let flags = ["--experimental-watch-progress-notify-interval", "150ms"]
         return try await StoreCluster.serving(1, server: server, flags: flags) { cluster in
@@ -99,7 +99,7 @@ extension Conformance {
       #expect(try await progressOutput(.keelson) == (try await progressOutput(.etcd)))
     }
 
-    @Test func `a full quota stops puts until history goes and the alarm is cleared`()
+    @Test func `a full quota rejects puts until compaction and clearing the alarm`()
       async throws
     {
       let flags = ["--quota-backend-bytes", "\(4 << 20)"]
@@ -130,7 +130,7 @@ extension Conformance {
       }
     }
 
-    @Test func `a watch on a compacted revision ends`() async throws {
+    @Test func `a watch on a compacted revision is canceled`() async throws {
       try await StoreCluster.serving(1) { cluster in
         let etcdctl = try cluster.etcdctl()
         for value in 1...4 { _ = try await etcdctl.run(["put", "k", "\(value)"]) }
@@ -143,7 +143,9 @@ extension Conformance {
       }
     }
 
-    @Test func `keep-alive renews and an unrenewed lease ends with its keys`() async throws {
+    @Test func `keep-alive renews a lease, and an unrenewed lease expires with its keys`()
+      async throws
+    {
       try await StoreCluster.serving(3) { cluster in
         let etcdctl = try cluster.etcdctl()
         let granted = try await etcdctl.run(["lease", "grant", "2"])
@@ -166,7 +168,7 @@ extension Conformance {
       }
     }
 
-    @Test func `endpoint status shows three members of which one leads`() async throws {
+    @Test func `endpoint status shows three members and one leader`() async throws {
       try await StoreCluster.serving(3) { cluster in
         let status = try await cluster.etcdctl().run(["endpoint", "status"])
         #expect(status.status == 0)
@@ -180,7 +182,7 @@ extension Conformance {
       }
     }
 
-    @Test func `its performance check passes its smallest load`() async throws {
+    @Test func `etcdctl check perf completes its smallest load without errors`() async throws {
       try await StoreCluster.serving(3) { cluster in
         let check = try await cluster.etcdctl().run(
           ["check", "perf", "--load=s"], within: .seconds(120))

@@ -4,8 +4,9 @@ import Testing
 
 extension Conformance {
   /// Members that are killed, or whose disk fails.
-  @Suite struct `A cluster of three` {
-    @Test func `continues after its leader is killed and loses nothing`() async throws {
+  @Suite struct `Faults in a three-member cluster` {
+    @Test func `the cluster continues after its leader is killed, and loses no write`() async throws
+    {
       try await StoreCluster.serving(3) { cluster in
         let writers = try Writers(cluster.etcdctl())
         let (killed, resumed) = try await writers.during {
@@ -32,7 +33,7 @@ extension Conformance {
 
     /// The Go client treats "no leader" as the end of a watch. It sends `hasleader`, as Kubernetes
     /// does, and connects to another member as soon as its own fails.
-    @Test func `ends no watch when its leader dies`() async throws {
+    @Test func `no watch ends when the leader is killed`() async throws {
       try await StoreCluster.serving(3) { cluster in
         let directory = try ScratchDirectory()
         let etcdctl = try cluster.etcdctl()
@@ -59,7 +60,7 @@ extension Conformance {
       }
     }
 
-    @Test func `holds everything after all members were killed`() async throws {
+    @Test func `no acknowledged write is lost after all members are killed`() async throws {
       try await StoreCluster.serving(3) { cluster in
         let writers = try Writers(cluster.etcdctl())
         try await writers.during {
@@ -94,7 +95,9 @@ extension Conformance {
       }
     }
 
-    @Test func `goes on without a member whose disk fails, and that member stops`() async throws {
+    @Test func `a member whose disk fails stops, and the cluster continues without it`()
+      async throws
+    {
       let strace = try Program.strace.get().with([
         "-f", "-o", "/dev/null", "-e", "trace=fdatasync", "-e",
         "inject=fdatasync:error=EIO:when=40+",
@@ -122,7 +125,7 @@ extension Conformance {
       await cluster.stop()
     }
 
-    @Test func `sends a snapshot to a member that slept through a checkpoint`() async throws {
+    @Test func `a member that was down during a checkpoint receives a snapshot`() async throws {
       try await StoreCluster.serving(3) { cluster in
         let leader = try await cluster.leader()
         let lagging = (leader + 1) % 3
@@ -156,7 +159,7 @@ extension Conformance {
       }
     }
 
-    @Test func `gets a new leader when the old one shuts down`() async throws {
+    @Test func `leadership is transferred when the leader shuts down`() async throws {
       // Without a transfer, the put would time out before the next election.
       try await StoreCluster.serving(3, flags: ["--election-timeout=4000"]) { cluster in
         let leader = try await cluster.leader()

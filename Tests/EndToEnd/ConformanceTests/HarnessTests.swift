@@ -18,7 +18,7 @@ extension Conformance {
       }
     }
 
-    @Test func `a program that is missing says what brings it`() {
+    @Test func `the error for a missing program names the package that provides it`() {
       let missing = Program.locate("keelson-no-such-program", package: "nothing")
       #expect(throws: MissingProgram.self) { try missing.get() }
     }

@@ -56,7 +56,7 @@ extension Conformance {
       }
     }
 
-    @Test func `a prefix that names no node is refused`() async throws {
+    @Test func `a prefix that is not a valid node name is rejected`() async throws {
       let outcome = try await Program.keelson.get().run([
         "agent", "--hollow", "1", "--node-prefix", "Void_",
       ])

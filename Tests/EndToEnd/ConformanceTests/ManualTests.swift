@@ -20,7 +20,7 @@ extension Conformance {
       }
     }
 
-    @Test func `is printed page by page, and its list names them all`() async throws {
+    @Test func `help prints every page, and its list names all of them`() async throws {
       let keelson = try Program.keelson.get()
       let list = try await keelson.run(["help", "--all"])
       let pages = try Self.pages()
@@ -37,7 +37,7 @@ extension Conformance {
       }
     }
 
-    @Test func `has every page that a release, a page or a message names`() async throws {
+    @Test func `has every page that a release, another page or a message refers to`() async throws {
       let keelson = try Program.keelson.get()
       let released = try Files.read("\(Self.root)/Fixtures/released/manual-pages.txt").text
       let mentioned = try await Program.locate("grep", package: "grep").get().run(
@@ -54,7 +54,9 @@ extension Conformance {
       }
     }
 
-    @Test func `starts with one screen of commands, and helps to find the rest`() async throws {
+    @Test func `the overview fits on one screen, and shows how to find the other commands`()
+      async throws
+    {
       let keelson = try Program.keelson.get()
       let overview = try await keelson.run(["--help"]).output
       let lines = overview.split(separator: "\n", omittingEmptySubsequences: false).dropLast()
@@ -103,7 +105,7 @@ extension Conformance {
       }
     }
 
-    @Test func `names commands and flags that there are`() async throws {
+    @Test func `its examples use only commands and flags that exist`() async throws {
       let keelson = try Program.keelson.get()
       var checked = 0
       var cache: [[String]: ProgramResult] = [:]

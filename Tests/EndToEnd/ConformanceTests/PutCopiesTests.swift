@@ -5,10 +5,10 @@ import Testing
 extension Conformance {
   /// Measures how many bytes the leader copies for one large value, as a multiple of the value's
   /// size.
-  @Suite struct `A long put` {
+  @Suite struct `A large put` {
     private static let source = "\(Repository.fixtures)/copies/copies.c"
 
-    @Test func `is copied once out of the socket and three times behind that`() async throws {
+    @Test func `is copied once from the socket and three times afterward`() async throws {
       let cluster = try StoreCluster(members: 3)
       let library = "\(cluster.directory.path)/copies.so"
       // clang is available wherever the tests are compiled.

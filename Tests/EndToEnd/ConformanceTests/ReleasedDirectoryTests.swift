@@ -4,7 +4,7 @@ import Testing
 
 extension Conformance {
   /// Cluster directories that released versions wrote; see `Fixtures/released/README.md`.
-  @Suite struct `A folder of format 1` {
+  @Suite struct `A cluster directory of format 1` {
     private static func unpack(into directory: String) async throws {
       try Files.makeDirectories(directory, mode: 0o700)
       let tar = try Program.locate("tar", package: "tar").get()
@@ -17,7 +17,7 @@ extension Conformance {
     }
 
     /// All of the fixture's processes were killed: the members, the agent and the pods.
-    @Test func `goes on as a cluster, with every object and every key`() async throws {
+    @Test func `starts as a cluster with all its objects and keys`() async throws {
       try await UpCluster.with { cluster in
         try await Self.unpack(into: cluster.path)
         let up = try await cluster.run(["up", "--members", "3", "--nodes", "1"])

@@ -4,8 +4,10 @@ import Testing
 
 extension Conformance {
   /// Tests clients that send requests to a member just as its port reopens.
-  @Suite struct `A member that is killed and started again` {
-    @Test func `answers wholly or not at all, again and again under writes`() async throws {
+  @Suite struct `A member that is killed and restarted` {
+    @Test func `responds with complete data or not at all, across repeated restarts under writes`()
+      async throws
+    {
       let kills = Conformance.isExhaustive ? 100 : 20
       try await StoreCluster.serving(3) { cluster in
         let writers = try Writers(cluster.etcdctl())
@@ -65,7 +67,8 @@ extension Conformance {
       }
     }
 
-    @Test func `answers alone with all that it had, and with nothing more`() async throws {
+    @Test func `serves all of its earlier data, and nothing else, when it runs alone`() async throws
+    {
       try await StoreCluster.serving(3) { cluster in
         let writers = try Writers(cluster.etcdctl())
         let leader = try await cluster.leader()

@@ -69,7 +69,9 @@ extension Conformance {
       ("get /registry/secrets/ns/db", ""), ("get /registry/pods/ns/p", ""),
     ]
 
-    @Test func `give a node its own subtree and nothing of its neighbours'`() async throws {
+    @Test func `give a node access to its own subtree, but not to those of other nodes`()
+      async throws
+    {
       try await Self.serving { cluster in
         let node = try cluster.etcdctl(as: "n1")
         for (line, input) in Self.allowed {
@@ -91,7 +93,7 @@ extension Conformance {
       }
     }
 
-    @Test func `let a node read a Secret exactly while it is granted`() async throws {
+    @Test func `let a node read a Secret only while it is granted`() async throws {
       try await Self.serving { cluster in
         let root = try cluster.etcdctl()
         let node = try cluster.etcdctl(as: "n1")
@@ -127,7 +129,7 @@ extension Conformance {
       }
     }
 
-    @Test func `refuse a watch on other nodes' keys, whatever its end`() async throws {
+    @Test func `reject a watch on other nodes' keys, whatever its range end`() async throws {
       try await Self.serving { cluster in
         let node = try cluster.etcdctl(as: "n1")
         for line in [
@@ -149,7 +151,7 @@ extension Conformance {
       }
     }
 
-    @Test func `do not let a lease reach keys that its holder may not write`() async throws {
+    @Test func `do not let a lease affect keys that its holder may not write`() async throws {
       try await Self.serving { cluster in
         let root = try cluster.etcdctl()
         let node = try cluster.etcdctl(as: "n1")
@@ -165,7 +167,7 @@ extension Conformance {
       }
     }
 
-    @Test func `are shown to and replaced by the administrator alone`() async throws {
+    @Test func `can be read and replaced only by the administrator`() async throws {
       try await Self.serving { cluster in
         let keelson = try cluster.keelson()
         let shown = try await keelson.run(["certificate-roles", "get"])
@@ -186,7 +188,7 @@ extension Conformance {
       }
     }
 
-    @Test func `are checked before the member starts`() async throws {
+    @Test func `are validated before the member starts`() async throws {
       let directory = try ScratchDirectory()
       let broken = try directory.write("roles.json", "{\"roles\": [{\"name\": \"root\"}]}")
       let cluster = try StoreCluster(members: 1, flags: ["--certificate-roles", broken])

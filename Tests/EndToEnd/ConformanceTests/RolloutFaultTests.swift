@@ -29,7 +29,7 @@ extension Conformance {
       }
     }
 
-    @Test func `outlives its store's leader`() async throws {
+    @Test func `survives the loss of the store's leader`() async throws {
       var killed = 0
       try await survive("the store's leader", seed: 1) { cluster, _ in
         killed = try await cluster.store.leader()
@@ -41,7 +41,7 @@ extension Conformance {
     }
 
     @Test(arguments: ["deployment", "scheduler"])
-    func `outlives the leader of`(reconciler: String) async throws {
+    func `survives the loss of a reconciler's leader`(reconciler: String) async throws {
       var killed = ""
       try await survive("the leader of \(reconciler)", seed: 2) { cluster, _ in
         killed = try await cluster.leader(of: reconciler)
@@ -51,7 +51,7 @@ extension Conformance {
       }
     }
 
-    @Test func `outlives a node's agent`() async throws {
+    @Test func `survives the loss of a node agent`() async throws {
       var killed = ""
       try await survive("an agent", seed: 3) { cluster, choice in
         killed = "agent-" + RolloutCluster.nodes[choice % RolloutCluster.nodes.count]
@@ -61,7 +61,7 @@ extension Conformance {
       }
     }
 
-    @Test func `outlives a pod's supervisor`() async throws {
+    @Test func `survives the loss of a pod supervisor`() async throws {
       try await survive("a supervisor", seed: 4) { cluster, choice in
         let node = RolloutCluster.nodes[choice % RolloutCluster.nodes.count]
         do {

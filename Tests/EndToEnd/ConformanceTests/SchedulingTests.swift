@@ -45,7 +45,9 @@ extension Conformance {
       }
     }
 
-    @Test func `a pod preempts once the budget allows, and why tells each stage`() async throws {
+    @Test func `a pod preempts once the budget allows it, and keelson why explains each stage`()
+      async throws
+    {
       try await UpCluster.with { cluster in
         try await cluster.expectSuccess(["up", "--members", "1"])
         try await cluster.expectSuccess(["down"])
@@ -73,7 +75,9 @@ extension Conformance {
       }
     }
 
-    @Test func `a mistake in the configuration is told with its line`() async throws {
+    @Test func `an error in the scheduler configuration is reported with its line number`()
+      async throws
+    {
       let scratch = try ScratchDirectory()
       let path = "\(scratch.path)/scheduler.yaml"
       try Files.replace(path, with: Bytes(Self.configuration + "\n  plugin: {}\n"))

@@ -16,7 +16,7 @@ extension Conformance {
     private static let objects = 60
     private static let objectBytes = 256 << 10
 
-    @Test func `are cut off, and little is held for them until then`() async throws {
+    @Test func `are disconnected, and use little server memory until then`() async throws {
       try await UpCluster.with { cluster in
         try await cluster.expectSuccess(["up", "--members", "1", "--nodes", "0"])
         let etcdctl = try cluster.etcdctl(as: "root")

@@ -5,7 +5,7 @@ import Testing
 extension Conformance {
   /// Tests a member's startup errors, and the bad conditions that it survives.
   @Suite struct `A member` {
-    @Test func `says that its port is in use`() async throws {
+    @Test func `reports that its port is in use`() async throws {
       let cluster = try StoreCluster(members: 1)
       let holder = try ListeningSocket(port: cluster.members[0].clientPort)
       try await cluster.start(0)
@@ -16,7 +16,7 @@ extension Conformance {
       #expect(!Files.exists(cluster.members[0].dataDirectory))
     }
 
-    @Test func `refuses the data directory of another cluster and changes nothing`() async throws {
+    @Test func `rejects the data directory of another cluster and changes nothing`() async throws {
       try await StoreCluster.serving(1) { cluster in
         #expect(try await cluster.etcdctl().run(["put", "k", "v"]).status == 0)
         try await cluster.kill(0)
@@ -31,7 +31,7 @@ extension Conformance {
       }
     }
 
-    @Test func `refuses a data directory that another process has open`() async throws {
+    @Test func `rejects a data directory that another process has open`() async throws {
       try await StoreCluster.serving(1) { cluster in
         let other = try StoreCluster(members: 1)
         let directory = ["--data-dir", cluster.members[0].dataDirectory]
@@ -42,7 +42,7 @@ extension Conformance {
       }
     }
 
-    @Test func `takes etcd's environment, and names of hosts`() async throws {
+    @Test func `accepts etcd's environment variables, and host names in URLs`() async throws {
       let ports = try freePorts(2)
       let directory = try ScratchDirectory()
       let member = try Program.keelson.get().with(
@@ -74,13 +74,13 @@ extension Conformance {
       try await member.kill()
     }
 
-    @Test func `names the flag that is wrong`() async throws {
+    @Test func `reports an unknown flag by name`() async throws {
       let outcome = try await Program.keelson.get().run(["store", "serve", "--dta-dir", "x"])
       #expect(outcome.status == 2)
       #expect(outcome.errors.contains("unknown flag: --dta-dir; did you mean --data-dir?"))
     }
 
-    @Test func `names the certificate that it cannot read`() async throws {
+    @Test func `reports the path of a certificate that it cannot read`() async throws {
       let outcome = try await Program.keelson.get().run([
         "store", "serve", "--listen-client-urls", "https://127.0.0.1:0",
         "--advertise-client-urls", "https://127.0.0.1:1", "--cert-file", "/nonexistent.crt",
@@ -90,7 +90,7 @@ extension Conformance {
       #expect(outcome.errors.contains("/nonexistent.crt"))
     }
 
-    @Test func `refuses a damaged log, names the place and changes nothing`() async throws {
+    @Test func `rejects a corrupt log, reports the position, and changes nothing`() async throws {
       try await StoreCluster.serving(1) { cluster in
         for value in 1...20 {
           _ = try await cluster.etcdctl().run(["put", "k", "\(value)"])
@@ -115,7 +115,7 @@ extension Conformance {
     }
 
     /// Requires root, in order to mount a file system.
-    @Test func `on a full disk says so and loses nothing`() async throws {
+    @Test func `reports a full disk and loses no data`() async throws {
       let cluster = try StoreCluster(members: 1)
       let directory = cluster.members[0].dataDirectory
       try Files.makeDirectory(directory)
@@ -218,7 +218,7 @@ extension Conformance {
     }
 
     /// etcd's `hasleader` metadata, which Kubernetes sends with every watch.
-    @Test func `refuses calls that need a leader while there is none`() async throws {
+    @Test func `rejects calls that require a leader while there is none`() async throws {
       try await StoreCluster.serving(3) { cluster in
         // A gRPC message: no compression, three bytes: a RangeRequest of the key "k".
         let body = "\(cluster.directory.path)/range"
@@ -243,7 +243,7 @@ extension Conformance {
       }
     }
 
-    @Test func `serves pages, and pages only, on its metrics port`() async throws {
+    @Test func `serves only HTTP pages on its metrics port`() async throws {
       let port = try freePorts(1)[0]
       let url = "http://127.0.0.1:\(port)"
       try await StoreCluster.serving(1, flags: ["--listen-metrics-urls", url]) { cluster in
@@ -256,7 +256,7 @@ extension Conformance {
       }
     }
 
-    @Test func `serves curl over TLS with both protocols, and nobody without a certificate`()
+    @Test func `serves HTTP/1.1 and HTTP/2 over TLS, and rejects clients without a certificate`()
       async throws
     {
       let certificates = try await Certificates()

@@ -4,7 +4,7 @@ import Testing
 
 extension Conformance {
   /// Tests the commands that etcdctl lacks, against three Keelson members over mutual TLS.
-  @Suite struct `The store's own verbs` {
+  @Suite struct `Keelson-specific store commands` {
     private static let document = """
       {"roles": [{"name": "node", "permissions": [
         {"key": "/nodes/{cn}/actual/", "prefix": true, "access": "readwrite"},
@@ -39,7 +39,7 @@ extension Conformance {
       }
     }
 
-    @Test func `the administrator reads and replaces certificate roles, a node does not`()
+    @Test func `only the administrator can read and replace certificate roles`()
       async throws
     {
       try await Self.serving { fixture in
@@ -71,7 +71,8 @@ extension Conformance {
       }
     }
 
-    @Test func `an open watch ends with the reason when its grant goes`() async throws {
+    @Test func `an open watch is canceled with the reason when its grant is removed`() async throws
+    {
       try await Self.serving { fixture in
         let root = try fixture.keelson(as: "root")
         let node = try fixture.keelson(as: "n1")
@@ -95,7 +96,7 @@ extension Conformance {
       }
     }
 
-    @Test func `diff shows a node's wishes beside its reports`() async throws {
+    @Test func `diff shows a node's desired state next to its reported state`() async throws {
       try await Self.serving { fixture in
         let root = try fixture.keelson(as: "root")
         let node = try fixture.keelson(as: "n1")
@@ -120,7 +121,8 @@ extension Conformance {
       }
     }
 
-    @Test func `endpoint health and status agree with etcdctl's on our members`() async throws {
+    @Test func `endpoint health and status match etcdctl's output on Keelson members`() async throws
+    {
       try await Self.serving { fixture in
         let root = try fixture.keelson(as: "root")
         let etcdctl = try fixture.cluster.etcdctl()
@@ -145,7 +147,9 @@ extension Conformance {
       }
     }
 
-    @Test func `the last survivor lists the members, and tells its status`() async throws {
+    @Test func `the last surviving member still lists the members and reports its status`()
+      async throws
+    {
       try await Self.serving { fixture in
         let root = try fixture.keelson(as: "root")
         func ids(_ list: String) -> [Substring] {

@@ -95,7 +95,7 @@ private func run(_ steps: [StoreInvocation], by program: Program) async throws
 
 extension Conformance {
   /// The output must match Debian's etcdctl 3.4 byte for byte.
-  @Suite struct `The store's verbs` {
+  @Suite struct `The store commands` {
     @Test func `get, put and del print as etcdctl does`() async throws {
       var steps = [
         StoreInvocation("put a 1"), StoreInvocation("put b 2"),
@@ -324,7 +324,7 @@ extension Conformance {
       }
     }
 
-    @Test func `endpoints come from flags, the environment and the file of keelson up`()
+    @Test func `endpoints come from flags, the environment, or the client file of keelson up`()
       async throws
     {
       try await StoreCluster.serving(1, server: .etcd) { cluster in
@@ -368,7 +368,8 @@ extension Conformance {
       }
     }
 
-    @Test func `mutual TLS verifies the member, and says what is wrong`() async throws {
+    @Test func `mutual TLS verifies the member, and reports the reason for a failure`() async throws
+    {
       let certificates = try await Certificates()
       try await StoreCluster.serving(3, server: .etcd, certificates: certificates) { cluster in
         let own = [
@@ -397,7 +398,7 @@ extension Conformance {
       }
     }
 
-    @Test func `a member that hangs delays reads and watches, and fails none`() async throws {
+    @Test func `a hung member delays reads and watches, but fails none of them`() async throws {
       try await StoreCluster.serving(3, server: .etcd) { cluster in
         let keelson = try Program.keelson.get().with(
           ["store"], environment: ["KEELSON_ENDPOINTS=\(cluster.endpoints)"])
@@ -432,7 +433,7 @@ extension Conformance {
       }
     }
 
-    @Test func `a command goes on at the next member when one is killed`() async throws {
+    @Test func `a command fails over to the next member when one is killed`() async throws {
       try await StoreCluster.serving(3, server: .etcd) { cluster in
         let keelson = try Program.keelson.get().with(
           ["store"], environment: ["KEELSON_ENDPOINTS=\(cluster.endpoints)"])

@@ -9,7 +9,8 @@ extension Conformance {
   /// Tests `keelson up`, `status` and `down`. All processes are found through the cluster
   /// directory.
   @Suite struct `keelson up` {
-    @Test func `shows the demo to its end, and down --purge leaves nothing`() async throws {
+    @Test func `runs the demo to completion, and down --purge leaves nothing behind`() async throws
+    {
       try await UpCluster.with { cluster in
         let startTime = Machine.now()
         let up = try await cluster.run(["up", "--demo"], within: .seconds(180))
@@ -40,7 +41,7 @@ extension Conformance {
       }
     }
 
-    @Test func `a second up goes on with the data, also after a reboot`() async throws {
+    @Test func `a second up keeps the data, even after a reboot`() async throws {
       try await UpCluster.with { cluster in
         try await cluster.expectSuccess(["up"])
         let put = try await cluster.etcdctl(as: "root").run(["put", "kept", "value"])
@@ -62,7 +63,7 @@ extension Conformance {
       }
     }
 
-    @Test func `what dies is started again, and a lost supervisor's processes are taken over`()
+    @Test func `dead processes are restarted, and a new supervisor adopts the running ones`()
       async throws
     {
       try await UpCluster.with { cluster in
@@ -98,7 +99,7 @@ extension Conformance {
       }
     }
 
-    @Test func `ports that are taken give way to free ones, which are remembered`() async throws {
+    @Test func `ports that are in use are replaced by free ones, which are saved`() async throws {
       try await UpCluster.with { cluster in
         // The port is in use either way: by this test, or already by another program.
         let holder = try? ListeningSocket(port: 12_379)
@@ -113,7 +114,7 @@ extension Conformance {
       }
     }
 
-    @Test func `a node's certificate opens its own keys only`() async throws {
+    @Test func `a node's certificate grants access only to its own keys`() async throws {
       try await UpCluster.with { cluster in
         try await cluster.expectSuccess(["up", "--members", "1", "--nodes", "2"])
         let node = try cluster.etcdctl(asNode: "n1")
@@ -126,7 +127,9 @@ extension Conformance {
       }
     }
 
-    @Test func `a component's certificate opens its own kinds and elections only`() async throws {
+    @Test func `a component's certificate grants access only to its own kinds and elections`()
+      async throws
+    {
       try await UpCluster.with { cluster in
         try await cluster.expectSuccess(["up", "--members", "1"])
         let scheduler = try cluster.etcdctl(as: "scheduler-1")
@@ -194,7 +197,7 @@ extension Conformance {
       }
     }
 
-    @Test func `refuses what it cannot do, and says so`() async throws {
+    @Test func `rejects invalid requests with an error message`() async throws {
       try await UpCluster.with { cluster in
         let even = try await cluster.run(["up", "--members", "2"])
         #expect(even.status == 2 && even.errors.contains("1, 3 or 5"), "\(even)")
@@ -223,7 +226,7 @@ extension Conformance {
 
       """
 
-    @Test func `idle nothing is read and next to no processor time is used`()
+    @Test func `an idle cluster makes no reads and uses almost no CPU time`()
       async throws
     {
       try await UpCluster.with { cluster in

@@ -32,20 +32,20 @@ import Testing
 
   private func bytes(_ hex: String) throws -> Bytes { try #require(Hex.decode(hex)) }
 
-  @Test func `are read however they are cut`() throws {
+  @Test func `frames are parsed however the input is split`() throws {
     for size in [1, 7, .max] {
       #expect(try read(bytes(Self.sample), inPartsOf: size) == Self.frames)
     }
   }
 
-  @Test func `are read as they were written`() throws {
+  @Test func `written frames are parsed back unchanged`() throws {
     var writer = SPDYWriter()
     let frames = [.accept(stream: 2)] + Self.frames
     let written = Bytes(joining: frames.map { writer.encode($0) })
     #expect(try read(written) == frames)
   }
 
-  @Test func `that are broken or too large say how`() throws {
+  @Test func `malformed or oversized frames produce the matching error`() throws {
     var writer = SPDYWriter()
     let oversized: HeaderFields = ["name": Bytes([UInt8](repeating: 0, count: 1 << 20))]
     let cases: [(Bytes, SPDYError)] = try [
@@ -57,7 +57,7 @@ import Testing
     for (input, error) in cases { #expect(throws: error) { try read(input) } }
   }
 
-  @Test func `that are damaged at random never trap, and read the same however they are cut`()
+  @Test func `randomly damaged frames never trap, and parse the same however they are split`()
     throws
   {
     let valid = try bytes(Self.sample).array

@@ -22,7 +22,7 @@ import Testing
 
   private func bytes(_ hex: String) throws -> Bytes { try #require(Hex.decode(hex)) }
 
-  @Test func `follow the handshake of the RFC's example`() throws {
+  @Test func `the handshake matches the RFC's example`() throws {
     let fields: HeaderFields = [
       "upgrade": "WebSocket", "connection": "keep-alive, Upgrade", "sec-websocket-version": "13",
       "sec-websocket-key": "dGhlIHNhbXBsZSBub25jZQ==", "sec-websocket-protocol": "chat, superchat",
@@ -40,7 +40,7 @@ import Testing
     }
   }
 
-  @Test func `are masked by clients only`() throws {
+  @Test func `only client frames are masked`() throws {
     var reader = WebSocketReader(from: .server, messageBytesMax: 100)
     // The unmasked "Hello" of RFC 6455 §5.7, and then the masked one.
     var input = try bytes("810548656c6c6f818537fa213d7f9f4d5158")
@@ -49,14 +49,14 @@ import Testing
     #expect(try WebSocketMessage(.text, "a").encoded(from: .client) == bytes("81810000000061"))
   }
 
-  @Test func `are joined to messages however they are cut`() throws {
+  @Test func `frames are joined into messages however the input is split`() throws {
     let messages: [WebSocketMessage] = [
       .init(.text, "Hello"), .init(.ping, ""), .init(.binary, "abc"),
     ]
     for size in [1, 5, .max] { #expect(try read(bytes(Self.sample), inPartsOf: size) == messages) }
   }
 
-  @Test func `are written with the shortest form of length`() {
+  @Test func `frames are written with the shortest length encoding`() {
     let heads = [125: "827d", 126: "827e007e", 65_535: "827effff", 65_536: "827f0000000000010000"]
     for (count, head) in heads {
       let frame = WebSocketMessage(.binary, Bytes([UInt8](repeating: 1, count: count))).encoded
@@ -64,7 +64,7 @@ import Testing
     }
   }
 
-  @Test func `that break a rule are refused before their payload comes`() {
+  @Test func `invalid frames are rejected before their payload arrives`() {
     let cases: [String: WebSocketError] = [
       "8105": .wrongMasking, "838100000000": .unknownKind, "c18100000000": .unknownKind,
       "098100000000": .badControlFrame, "89fe007e00000000": .badControlFrame,
@@ -74,7 +74,7 @@ import Testing
     for (hex, error) in cases { #expect(throws: error) { try read(bytes(hex)) } }
   }
 
-  @Test func `that are damaged at random never trap, and read the same however they are cut`()
+  @Test func `randomly damaged frames never trap, and parse the same however they are split`()
     throws
   {
     let valid = try bytes(Self.sample).array

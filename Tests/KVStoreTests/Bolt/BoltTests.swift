@@ -3,7 +3,7 @@ import KVStore
 import Testing
 
 /// `Tests/EndToEnd/store` tests interoperability with etcd in both directions.
-@Suite struct `Files of bbolt` {
+@Suite struct `bbolt files` {
   private typealias Buckets = [(name: Bytes, entries: [BoltEntry])]
 
   private func buckets(entries count: Int, _ random: inout PRNG) -> Buckets {
@@ -44,7 +44,7 @@ import Testing
 
   /// The largest count produces a tree of three levels.
   @Test(arguments: [0, 1, 20, 8_000])
-  func `are read back as they were written`(count: Int) throws {
+  func `a written file is read back unchanged`(count: Int) throws {
     var random = PRNG(seed: UInt64(count))
     let written = buckets(entries: count, &random)
     let found = try read(file(of: written))
@@ -52,7 +52,7 @@ import Testing
     #expect(found.map(\.entries) == written.map(\.entries))
   }
 
-  @Test func `that are cut short, or are none, are refused`() {
+  @Test func `truncated files and files of other formats are rejected`() {
     var random = PRNG(seed: 1)
     let original = file(of: buckets(entries: 200, &random))
     for length in stride(from: 0, to: original.count, by: 4096) {
@@ -61,7 +61,7 @@ import Testing
     #expect(throws: BoltError.notBolt) { try read(Bytes(Array(repeating: 7, count: 1 << 16))) }
   }
 
-  @Test func `that are damaged trap nobody`() {
+  @Test func `damaged files never trap`() {
     var random = PRNG(seed: 2)
     let original = file(of: buckets(entries: 60, &random)).array
     var rejected = 0

@@ -7,7 +7,7 @@ import Testing
 
 @testable import MesosCore
 
-@Suite struct `Marathon's calls` {
+@Suite struct `The Marathon API` {
   var rig = MarathonFixture()
 
   private let shop = """
@@ -17,7 +17,7 @@ import Testing
       {"id": "data", "apps": [{"id": "db", "cmd": "x"}, {"id": "queue", "cmd": "x"}]}]}
     """
 
-  @Test mutating func `apps follow what they and their groups depend on`() throws {
+  @Test mutating func `apps are deployed after their own and their groups' dependencies`() throws {
     let data = ["/shop/data/db", "/shop/data/queue"]
     let plan = try rig.call("PUT", "/v2/groups?dryRun=true", shop)
     #expect(plan.steps == [data, ["/shop/front/api"], ["/shop/front/web"]])
@@ -26,7 +26,7 @@ import Testing
     #expect(rig.writtenApps() == data)
   }
 
-  @Test mutating func `a rollback leaves later changes of other apps`() throws {
+  @Test mutating func `a rollback preserves later changes to other apps`() throws {
     let id = try #require(rig.call("POST", "/v2/groups", shop).json["deploymentId"]?.string)
     try rig.post(#""id": "/shop/data/cache""#)
     try rig.call("DELETE", "/v2/deployments/\(id)")
@@ -43,7 +43,7 @@ import Testing
     #expect(try rig.post(#""id": "/shop/db-data""#).rejectedPaths == ["/id"])
   }
 
-  @Test mutating func `a damaged deployment stops everything and is named`() throws {
+  @Test mutating func `a corrupt deployment blocks all writes and is reported by name`() throws {
     try rig.post(#""mem": 1"#)
     let damaged = FollowedCollection.history.address(of: "by-hand").object(["spec": [:]])
     rig.cache.apply(.changed(damaged), to: .history)
@@ -57,12 +57,12 @@ import Testing
     ("a", true), ("z", false), ("a==b", true), ("a != b", false), ("z!=b", false),
     (#"a in (x, b), c==d\ e"#, true), ("a notin (b)", false), ("a, c notin (b)", true),
   ])
-  func `labels select apps`(selector: String, matches: Bool) throws {
+  func `a label selector matches apps by their labels`(selector: String, matches: Bool) throws {
     #expect(try MarathonLabelSelector(selector).matches(["a": "b", "c": "d e"]) == matches)
   }
 
   @Test(arguments: ["a=b", "a==", "a in (b", ",", "a b", "a==b c"])
-  func `a broken selector is refused`(selector: String) {
+  func `an invalid label selector is rejected`(selector: String) {
     #expect(throws: MarathonError.self) { try MarathonLabelSelector(selector) }
   }
 }

@@ -25,7 +25,7 @@ import Testing
     (#""fetch": [{"uri": "file:///notes"}]"#, "/fetch(0)/uri"),
     (#""dependencies": ["/a"]"#, "/dependencies"),
   ])
-  mutating func `a mistake is refused by its path`(members: String, path: String) throws {
+  mutating func `an invalid field is rejected with its path`(members: String, path: String) throws {
     let response = try rig.post(members)
     #expect(response.status == .unprocessableContent)
     #expect(response.rejectedPaths == [path])
@@ -33,7 +33,7 @@ import Testing
   }
 
   @Test(arguments: [(1.0, 1.0, 0, 5), (1, 0, 0, 1), (0.5, 0.5, 2, 2), (0, 0, 5, 0)])
-  mutating func `an upgrade keeps the capacity`(
+  mutating func `an upgrade strategy maps to rolling update limits that preserve capacity`(
     minimumHealth: Double, maximumOver: Double, maxUnavailable: Int, maxSurge: Int
   )
     throws
@@ -48,7 +48,9 @@ import Testing
       ])
   }
 
-  @Test mutating func `sending a file again, or the answer to it, changes nothing`() throws {
+  @Test mutating func `resubmitting an app definition or the response to it changes nothing`()
+    throws
+  {
     let created = try rig.call("POST", "/v2/apps", "\u{FEFF}" + Self.fullApp)
     #expect(created.status == .created)
     for body in [Self.fullApp, created.body.text] {
@@ -57,13 +59,13 @@ import Testing
     }
   }
 
-  @Test func `long ids give names that fit and differ`() throws {
+  @Test func `long IDs map to distinct object names of at most 63 characters`() throws {
     let long = String(repeating: "x", count: 80)
     let names = try ["a", "b"].map { try #require(PathID("/\($0)/\(long)")).objectName }
     #expect(names[0] != names[1] && names.allSatisfy { $0.count <= 63 })
   }
 
-  @Test func `a mutated app is refused, or else can be read back`() throws {
+  @Test func `a randomly mutated app is either rejected or can be read back`() throws {
     var random = PRNG(seed: 14)
     let app = try JSONValue(parsing: Bytes(Self.fullApp))
     var statuses: Set<UInt16> = []

@@ -10,7 +10,7 @@ import Testing
   private let ids = ["/a", "/b", "/g/c", "/g/d", "/g/h/e"].compactMap { PathID($0) }
 
   @Test(arguments: 0..<UInt64(10))
-  func `deleting any obsolete deployments keeps all that is promised`(seed: UInt64) throws {
+  func `deleting any obsolete deployments preserves the retained history`(seed: UInt64) throws {
     var random = PRNG(seed: seed)
     var stored: [Deployment] = []
     var trees = [Tree()]

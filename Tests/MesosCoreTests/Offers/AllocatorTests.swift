@@ -25,12 +25,12 @@ import Testing
     }
   }
 
-  @Test func `the paper's example ends with three tasks and two`() {
+  @Test func `the example in the DRF paper allocates three tasks and two tasks`() {
     #expect(fill(resources(9, 18), with: [resources(1, 4), resources(3, 1)]) == [3, 2])
   }
 
   /// Checks the paper's Pareto efficiency and envy-freeness properties for indivisible tasks.
-  @Test func `no task fits into the rest, and none envies another beyond one task`() {
+  @Test func `an allocation is Pareto efficient and envy-free up to one task`() {
     for seed in 0..<UInt64(300) {
       var random = PRNG(seed: seed)
       let pool = resources(50 + random.below(200), 50 + random.below(400))
@@ -51,19 +51,19 @@ import Testing
     }
   }
 
-  @Test func `an open offer counts toward the share`() {
+  @Test func `an outstanding offer counts toward the framework's share`() {
     var allocator = Allocator(pool: resources(8, 8), candidates: [.init(id: "a"), .init(id: "b")])
     #expect(["n1", "n2"].map { allocator.allocate(resources(4, 4), on: $0) } == ["a", "b"])
   }
 
-  @Test func `an idle framework comes last whatever its share`() {
+  @Test func `an idle framework gets offers last regardless of its share`() {
     var allocator = Allocator(
       pool: resources(8, 8),
       candidates: [.init(id: "a", isIdle: true), .init(id: "b", allocated: resources(7, 7))])
     #expect(allocator.allocate(resources(1, 1), on: "n1") == "b")
   }
 
-  @Test func `a filter gives way to a larger offer`() {
+  @Test func `a decline filter does not block a larger offer`() {
     var allocator = Allocator(
       pool: resources(8, 8), candidates: [.init(id: "a", declined: ["n1": resources(2, 2)])])
     #expect(allocator.allocate(resources(2, 1), on: "n1") == nil)

@@ -10,7 +10,7 @@ import Testing
 @Suite struct MasterTests {
   private var rig = MasterRig(failoverSeconds: 60)
 
-  @Test mutating func `the reservation and the answer wait for the task's pod`() {
+  @Test mutating func `the reservation and the response wait until the task's pod is created`() {
     rig.call("ACCEPT", rig.acceptBody)
     let writes = rig.reconcile().plans.values.joined().map(\.description)
     #expect(writes == ["POST /api/v1/namespaces/mesos/pods"])
@@ -20,7 +20,8 @@ import Testing
     #expect(rig.pods(in: "keelson-offers").isEmpty)
   }
 
-  @Test mutating func `an offer is rescinded before its reservation ends, and is then void`() {
+  @Test mutating func `an offer is rescinded before its reservation expires, and is then invalid`()
+  {
     rig.runUntilIdle(after: 28)
     #expect(rig.reconcile().wakeTime == WallTime(milliseconds: 29_000))
     #expect(rig.sentEvents("rescind").isEmpty)
@@ -33,7 +34,9 @@ import Testing
   }
 
   @Test(arguments: [("6", 1), ("7", 2)])
-  mutating func `new room is not offered while offers hold a pod up`(cores: String, offers: Int) {
+  mutating func `new capacity is not offered while outstanding offers block a pending pod`(
+    cores: String, offers: Int
+  ) {
     let spec: JSONValue = ["containers": [["resources": ["requests": ["cpu": .string(cores)]]]]]
     let pod = FollowedCollection.pods.address(of: "large", in: "default").object(["spec": spec])
     rig.cache.apply(.changed(pod), to: .pods)
@@ -42,7 +45,7 @@ import Testing
     #expect(rig.sentEvents("offers").count == offers)
   }
 
-  @Test mutating func `no reservation is created in the same second as a waiting pod`() {
+  @Test mutating func `no reservation is created in the same second as a pending pod`() {
     let pod: JSONValue = [
       "metadata": [
         "name": "new", "namespace": "default", "creationTimestamp": "1970-01-01T00:00:00Z",
@@ -59,7 +62,8 @@ import Testing
     #expect(rig.sentEvents("offers").count == 2)
   }
 
-  @Test mutating func `an update is repeated, and holds the next back, until acknowledged`() {
+  @Test mutating func `a status update is resent and blocks the next one until it is acknowledged`()
+  {
     rig.call("ACCEPT", rig.acceptBody)
     rig.runUntilIdle()
     rig.setPhase("Succeeded")
@@ -73,7 +77,7 @@ import Testing
     }
   }
 
-  @Test mutating func `tasks outlive the stream by the failover timeout`() {
+  @Test mutating func `tasks keep running for the failover timeout after the stream closes`() {
     rig.call("ACCEPT", rig.acceptBody)
     rig.master.closed(1, now: rig.now)
     rig.runUntilIdle()
@@ -84,7 +88,7 @@ import Testing
     #expect(rig.cache.objects(of: .records).isEmpty)
   }
 
-  @Test mutating func `a pod that the API refuses is an error of the task`() throws {
+  @Test mutating func `a pod that the API server rejects results in TASK_ERROR`() throws {
     rig.call("ACCEPT", rig.acceptBody)
     let subjects = rig.reconcile().plans.keys
     rig.master.planEnded(
@@ -94,7 +98,7 @@ import Testing
     #expect(rig.pods(in: "mesos").isEmpty)
   }
 
-  @Test mutating func `a quiet stream has a heartbeat every 15 seconds`() {
+  @Test mutating func `an idle stream receives a heartbeat every 15 seconds`() {
     let before = rig.sentEvents("type").count
     #expect(rig.reconcile().wakeTime == WallTime(milliseconds: 15_000))
     rig.runUntilIdle(after: 15)

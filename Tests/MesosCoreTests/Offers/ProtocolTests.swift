@@ -15,7 +15,7 @@ let sampleTask: JSONValue = [
     try TaskSpec(MessageField(JSONMergePatch.apply(change, to: sampleTask), path: "task"))
   }
 
-  @Test func `records are ASCII behind their length`() {
+  @Test func `a RecordIO record is ASCII with a length prefix`() {
     #expect(RecordIO.encode(["é😀", 1]).text == "20\n\"\\u00e9\\ud83d\\ude00\"1\n1")
   }
 
@@ -35,7 +35,7 @@ let sampleTask: JSONValue = [
     #expect([docker.command, docker.arguments] == [[], ["/bin/ls", "ls", "-l"]])
   }
 
-  @Test func `damaged calls are answered, and never take more than the offer`() {
+  @Test func `malformed calls get a response and never use more than the offered resources`() {
     var random = PRNG(seed: 1)
     let start = MasterRig()
     var statuses: Set<UInt16> = []

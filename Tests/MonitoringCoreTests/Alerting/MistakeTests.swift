@@ -1,7 +1,7 @@
 import MonitoringCore
 import Testing
 
-@Suite struct `A mistake in a configuration` {
+@Suite struct `Errors in an alerting configuration` {
   private func receivers(route: String) -> String {
     """
     route: {\(route)}
@@ -10,7 +10,7 @@ import Testing
   }
 
   @Test(arguments: ["match: {host: a}", "match_re: {host: a|c}"])
-  func `is not seen in the older ways to match`(condition: String) throws {
+  func `the deprecated match and match_re fields are accepted`(condition: String) throws {
     let route = "receiver: nobody, routes: [{receiver: team, \(condition)}]"
     let rig = try RulerRig(receivers: receivers(route: route))
     try rig.advance(1, load: ["a": 2, "b": 2])
@@ -20,7 +20,7 @@ import Testing
   @Test(arguments: [
     "matcher: []", "matchers: {host: b}", "matchers: [host=b]", "match: [b]", "match_re: {a: '['}",
   ])
-  func `costs only the route that it is in`(condition: String) throws {
+  func `an invalid matcher disables only its own route`(condition: String) throws {
     let route = "receiver: team, routes: [{receiver: nobody, \(condition)}]"
     let rig = try RulerRig(receivers: receivers(route: route))
     try rig.advance(1, load: ["a": 2])
@@ -29,14 +29,17 @@ import Testing
   }
 
   @Test(arguments: [("group_by: [a]", "is ignored"), ("repeatInterval: soon", "default is used")])
-  func `costs only a field that chooses no alerts`(field: String, consequence: String) throws {
+  func `an invalid field that selects no alerts does not disable the route`(
+    field: String, consequence: String
+  ) throws {
     let rig = try RulerRig(receivers: receivers(route: "receiver: team, " + field))
     try rig.advance(1, load: ["a": 2])
     #expect(rig.postSummaries == ["1: a firing"])
     #expect(rig.reportedErrors.map { $0.contains(consequence) } == [true])
   }
 
-  @Test func `at the top says that nobody is notified, and resolves nothing`() throws {
+  @Test func `an invalid root route reports that nobody is notified and resolves no alerts`() throws
+  {
     let rig = try RulerRig()
     try rig.advance(1, load: ["a": 2])
     for name in ["taem", "team"] {
@@ -46,7 +49,7 @@ import Testing
     #expect(rig.reportedErrors.map { $0.hasSuffix("sends no notifications.") } == [true])
   }
 
-  @Test func `of a group's interval resolves nothing`() throws {
+  @Test func `an invalid group interval resolves no alerts`() throws {
     let rig = try RulerRig()
     try rig.advance(1, load: ["a": 2])
     let edited = "groups: [{name: a, interval: 1 min, rules: [{alert: Busy, expr: load > 1}]}]"
@@ -55,12 +58,12 @@ import Testing
   }
 
   @Test(arguments: ["{alert: A, expr: '('}", "{alert: A, expr: none, four: 5m}"])
-  func `that is made many times brings only some Events`(rule: String) throws {
+  func `a frequently repeated error creates a limited number of Events`(rule: String) throws {
     let rig = try RulerRig(rules: Array(repeating: rule, count: 50).joined(separator: ","))
     #expect(rig.reportedErrors.count == 20)
   }
 
-  @Test func `that would fill the memory with annotations fails its rule`() throws {
+  @Test func `a rule fails if its annotations would use too much memory`() throws {
     let text = String(repeating: "x", count: 60_000)
     let rig = try RulerRig(rules: "{alert: A, expr: load, annotations: {a: \(text)}}")
     try rig.advance(1, load: Dictionary(uniqueKeysWithValues: (0..<1200).map { ("\($0)", 1.0) }))

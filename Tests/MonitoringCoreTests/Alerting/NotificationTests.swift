@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct `A notification` {
   /// The fields and the fingerprint are those that Alertmanager 0.25 sent for the same alert.
-  @Test func `has Alertmanager's format`() throws {
+  @Test func `a notification has Alertmanager's format`() throws {
     let message = try #require(try RulerRig(rules: "{alert: X, expr: 1}").posts.first?.body)
     let fields = [
       "receiver", "status", "alerts", "groupLabels", "commonLabels", "commonAnnotations",
@@ -15,7 +15,7 @@ import Testing
     #expect(message["alerts"]?[0]?["fingerprint"]?.string == "d2aeefc389ca7746")
   }
 
-  @Test func `is tried again with growing pauses, in order, and across a restart`() throws {
+  @Test func `notifications are retried with backoff, in order, and across a restart`() throws {
     let rig = try RulerRig()
     rig.response = .status(503)
     try rig.advance(2, load: ["a": 2])
@@ -27,7 +27,9 @@ import Testing
     #expect(rig.postSummaries.dropFirst(4) == ["10: a firing", "10: a resolved"])
   }
 
-  @Test func `is not repeated after a stop that outlasts the samples`() throws {
+  @Test func `a notification is not repeated after downtime during which the samples expire`()
+    throws
+  {
     let rig = try RulerRig()
     try rig.advance(2, load: ["a": 2, "b": 2])
     try rig.restart(after: 998)
@@ -36,7 +38,7 @@ import Testing
   }
 
   @Test(arguments: 1...10 as ClosedRange<UInt64>)
-  func `comes once for each change, whatever fails`(seed: UInt64) throws {
+  func `each change is notified exactly once despite failures`(seed: UInt64) throws {
     var random = PRNG(seed: seed)
     let rig = try RulerRig()
     var delivered: [JSONValue?] = []
@@ -50,7 +52,7 @@ import Testing
     #expect(delivered == (0..<10).map { $0.isMultiple(of: 2) ? "firing" : "resolved" })
   }
 
-  @Test func `follows routes, and holds a whole group`() throws {
+  @Test func `a notification follows the routes and contains a complete group`() throws {
     let receivers = """
       route:
         receiver: nobody
@@ -75,13 +77,15 @@ import Testing
   }
 
   @Test(arguments: [("shop", 1), ("bank", 1), ("keelson-monitoring", 1), ("other", 0)])
-  func `reaches only the namespaces that it concerns`(namespace: String, count: Int) throws {
+  func `a notification is sent only to the receivers of the affected namespaces`(
+    namespace: String, count: Int
+  ) throws {
     let rig = try RulerRig()
     try rig.apply(rules: "{alert: A, expr: 1, labels: {namespace: bank}}", in: namespace)
     #expect(rig.posts.count == count)
   }
 
-  @Test func `to an Alertmanager is a list, and comes each minute`() throws {
+  @Test func `an Alertmanager receives a list of alerts every minute`() throws {
     let rig = try RulerRig(
       receivers: RulerRig.receivers.replacing("//team", with: "//a/api/v2/alerts"))
     try rig.advance(70, load: ["a": 2])
@@ -89,11 +93,11 @@ import Testing
   }
 
   @Test(arguments: ["", "{", #"{"version":2}"#, #"{"version":1,"groups":{"a":{"b":[{}]}}}"#])
-  func `is not restored from a damaged file`(text: String) {
+  func `a corrupt file of saved alerts is rejected`(text: String) {
     #expect(throws: (any Error).self) { try SavedAlerts(Bytes(text)) }
   }
 
-  @Test func `links to the monitor, also after a restart`() throws {
+  @Test func `a notification links to the monitor, even after a restart`() throws {
     let rig = try RulerRig(rules: "{alert: A, expr: load > 1, labels: {at: '{{ externalURL }}'}}")
     try rig.advance(1, load: ["a": 2])
     try rig.advance(0, load: [:])

@@ -4,7 +4,7 @@ import MonitoringCore
 import Testing
 
 @Suite struct `A rule` {
-  @Test func `fires after its time, and keeps firing through a dip`() throws {
+  @Test func `an alert fires after its for duration and honors keep_firing_for`() throws {
     let rig = try RulerRig(rules: "{alert: Busy, expr: load > 1, for: 3s, keep_firing_for: 4s}")
     try rig.advance(3, load: ["a": 2, "b": 2])
     #expect(try rig.values(of: "ALERTS{alertstate='pending'}") == [1, 1])
@@ -17,7 +17,8 @@ import Testing
     #expect(try rig.values(of: "ALERTS") == [])
   }
 
-  @Test func `sees what the one before has just recorded, and ends its series when removed`() throws
+  @Test func `a rule sees the previous rule's output, and its series end when it is removed`()
+    throws
   {
     let first = "{record: double, expr: load * 2, labels: {unit: x}}"
     let rig = try RulerRig(rules: first + ", {record: more, expr: double + 1}")
@@ -39,7 +40,9 @@ import Testing
     ("{record: a-b, expr: 1}", "not a valid metric name"), ("{expr: 1}", "exactly one of"),
     ("{record: a, expr: load, labels: {host: same}}", "same labelset"),
   ])
-  func `that is wrong is told once and stops no other`(rule: String, message: String) throws {
+  func `an invalid rule is reported once and does not block other rules`(
+    rule: String, message: String
+  ) throws {
     let rig = try RulerRig(rules: rule + ", {alert: Busy, expr: load > 1}")
     try rig.advance(5, load: ["a": 2, "b": 0])
     #expect(rig.reportedErrors.map { $0.contains(message) } == [true], "\(rig.reportedErrors)")
@@ -48,7 +51,7 @@ import Testing
     #expect(rules?.map { $0["health"]?.string } == ["err", "ok"])
   }
 
-  @Test func `keeps its alerts through edits, and resolves them when it is removed`() throws {
+  @Test func `a rule keeps its alerts across edits and resolves them when it is removed`() throws {
     let rig = try RulerRig()
     for rules in ["{alert: Busy, expr: 'load >'}", "{alert: Busy, expr: load > 0}", ""] {
       try rig.advance(2, load: ["a": 2])
@@ -57,7 +60,7 @@ import Testing
     #expect(rig.postSummaries == ["1: a firing", "6: a resolved"])
   }
 
-  @Test func `survives any template`() throws {
+  @Test func `random templates do not crash the evaluation`() throws {
     let parts = """
       {{ {{ {{- }} }} -}} }}{{end}} }}{{else}} if with range $labels $value $a $ . .Labels.host := = \
       , | ( ) ).Value "%5.2f%" "load" 1 -1e300 printf query first index humanizeDuration and /* */ "
@@ -74,7 +77,7 @@ import Testing
     #expect(accepted > 200)
   }
 
-  @Test func `fires although its template is beyond the limits`() throws {
+  @Test func `an alert fires even if its template exceeds the limits`() throws {
     let doubling = "{{ $a := `x` }}" + String(repeating: "{{ $a = print $a $a }}", count: 60)
     let rig = try RulerRig(rules: "{alert: A, expr: 1, annotations: {a: '\(doubling)'}}")
     #expect(

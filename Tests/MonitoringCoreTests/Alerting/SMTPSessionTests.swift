@@ -5,7 +5,7 @@ import Testing
 @testable import MonitoringCore
 
 @Suite struct `An SMTP session` {
-  @Test func `sends to a recipient whose quoted name has a comma`() throws {
+  @Test func `the session sends to a recipient whose quoted name contains a comma`() throws {
     var errors: [JSONFieldError] = []
     let email = try EmailMessage(
       JSONField(["to": #""Lovelace, Ada" <ada@b>, e@f"#, "from": "c@d", "smarthost": "mail:25"]),
@@ -13,7 +13,7 @@ import Testing
     #expect(email.recipients == ["ada@b", "e@f"])
   }
 
-  @Test func `reveals nothing before TLS, whatever the server sends`() throws {
+  @Test func `the session sends no message data before TLS, whatever the server replies`() throws {
     var errors: [JSONFieldError] = []
     let email = try EmailMessage(
       JSONField(["to": "a@b", "from": "c@d", "smarthost": "mail:25"]), errors: &errors)

@@ -2,14 +2,14 @@ import Base
 import MonitoringCore
 import Testing
 
-@Suite struct `The page of the cluster's state` {
+@Suite struct `Cluster state metrics` {
   private func page(_ collection: ClusterObjects.Collection, _ fields: String) throws -> String {
     var cluster = try SampleCluster()
     try cluster.add(collection, "metadata: {name: a}\n" + fields)
     return StateMetrics.text(of: ClusterObjects(cluster.collections)).text
   }
 
-  @Test func `tells of workloads`() throws {
+  @Test func `the metrics include workloads`() throws {
     let job = try page(.jobs, "status: {startTime: '1970-01-01T00:01:00Z'}")
     #expect(job.contains(#"kube_job_status_start_time{job_name="a",} 60.0"#))
     let set = try page(.statefulSets, "status: {currentRevision: b, updateRevision: c}")
@@ -18,7 +18,7 @@ import Testing
     #expect(cronJob.contains(#"kube_cronjob_status_active{cronjob="a",} 2.0"#))
   }
 
-  @Test func `tells of autoscalers, budgets and quotas`() throws {
+  @Test func `the metrics include autoscalers, disruption budgets and quotas`() throws {
     let autoscaler = try page(.autoscalers, "spec: {maxReplicas: 5}")
     #expect(autoscaler.contains(#"_spec_max_replicas{horizontalpodautoscaler="a",} 5.0"#))
     let budget = try page(.disruptionBudgets, "status: {desiredHealthy: 2}")
@@ -27,7 +27,7 @@ import Testing
     #expect(quota.contains(#"quota{resourcequota="a",resource="requests.cpu",type="used",} 0.5"#))
   }
 
-  @Test func `tells of claims and volumes`() throws {
+  @Test func `the metrics include persistent volumes and claims`() throws {
     let claim = try page(.claims, "status: {phase: Lost}")
     #expect(claim.contains(#"_status_phase{persistentvolumeclaim="a",phase="Lost",} 1.0"#))
     let volume = try page(.volumes, "spec: {capacity: {storage: 1E}}")

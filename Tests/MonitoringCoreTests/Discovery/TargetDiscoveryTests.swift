@@ -8,7 +8,7 @@ extension TargetDiscovery {
   fileprivate var urls: [String] { targets.map(\.source.description) }
 }
 
-@Suite struct `Discovery of targets` {
+@Suite struct `Target discovery` {
   private let scrape = "prometheus.io/scrape: 'true'"
 
   @Test(arguments: [
@@ -18,7 +18,9 @@ extension TargetDiscovery {
       ["80/m?a=b%20c"]
     ),
   ])
-  func `annotations choose ports and paths`(annotations: String, suffixes: [String]) throws {
+  func `annotations select the ports and paths of targets`(annotations: String, suffixes: [String])
+    throws
+  {
     let (all, urls) = ("\(scrape), \(annotations)", suffixes.map { "http://10.244.0.5:" + $0 })
     #expect(try SampleCluster(podAnnotations: all).discovery.urls == urls)
     #expect(try SampleCluster(serviceAnnotations: all).discovery.urls == urls)
@@ -58,7 +60,9 @@ extension TargetDiscovery {
   }
 
   @Test(arguments: [("", 0), ("any: true", 1), ("matchNames: [shop]", 1), ("matchNames: [b]", 0)])
-  func `a monitor leaves its namespace only if it says so`(selector: String, count: Int) throws {
+  func `a monitor selects other namespaces only through its namespaceSelector`(
+    selector: String, count: Int
+  ) throws {
     var cluster = try SampleCluster()
     try cluster.addPodMonitor("port: http", in: "other", spec: "namespaceSelector: {\(selector)}")
     #expect(cluster.discovery.targets.count == count)
@@ -72,7 +76,9 @@ extension TargetDiscovery {
     ("relabelings: [{targetLabel: __address__, replacement: '192.0.2.1:80'}]", "is 192.0.2.1;"),
     (#"tlsConfig: {serverName: "a\nb"}"#, "contains a line break"),
   ])
-  func `an endpoint that cannot work is told`(endpoint: String, expectedMessage: String) throws {
+  func `an invalid endpoint is reported and produces no target`(
+    endpoint: String, expectedMessage: String
+  ) throws {
     var cluster = try SampleCluster()
     try cluster.addPodMonitor(endpoint)
     #expect(cluster.discovery.urls == [])
@@ -80,7 +86,7 @@ extension TargetDiscovery {
   }
 
   @Test(arguments: ["127.0.0.1", "169.254.1.1", "0.0.0.0"])
-  func `an address that means the monitor's own host or link gives no target`(address: String)
+  func `a loopback, link-local or unspecified address produces no target`(address: String)
     throws
   {
     var cluster = try SampleCluster(serviceAnnotations: scrape)
@@ -89,7 +95,7 @@ extension TargetDiscovery {
     #expect(cluster.discovery.problems.map(\.object) == ["Service shop/web"])
   }
 
-  @Test func `an unsupported field is named, and the target is scraped without it`() throws {
+  @Test func `an unsupported field is reported, and the target is scraped without it`() throws {
     var cluster = try SampleCluster()
     try cluster.addPodMonitor("port: http, bearerTokenFile: /token", spec: "labelLimit: 3")
     #expect(cluster.discovery.targets.map(\.settings.authorization) == [nil])
@@ -120,7 +126,7 @@ extension TargetDiscovery {
       #"container="main",node="n1",resource="cpu",unit="core",} 0.25"#
     ),
   ])
-  func `a pod's state has the names of kube-state-metrics`(name: String, rest: String) throws {
+  func `pod state metrics use the names of kube-state-metrics`(name: String, rest: String) throws {
     let page = StateMetrics.text(of: ClusterObjects(try SampleCluster().collections)).text
     #expect(page.contains("kube_pod_\(name){namespace=\"shop\",pod=\"web-1\",\(rest)\n"))
   }

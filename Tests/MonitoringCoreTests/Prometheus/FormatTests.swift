@@ -4,8 +4,8 @@ import MonitoringCore
 import PromQL
 import Testing
 
-@Suite struct `A formatted query` {
-  @Test func `is laid out as Prometheus lays it out`() throws {
+@Suite struct `Query formatting` {
+  @Test func `a formatted query has the same layout as in Prometheus`() throws {
     let written = [
       "SUM(a{c='d',b!~`e`} offset 90s)BY(f)", "(a+b)*-c^2", "(-a)^(b-c)", "a-(b-c)", "up +",
       "(a>bool 1e3)[14d:1m]@5", "a/ignoring(b)group_left c", "{__name__='inf'}",
@@ -17,7 +17,7 @@ import Testing
     try PrometheusComparison.exact.run(questions, over: SyntheticSeries.service(seed: 1))
   }
 
-  @Test func `means what it meant before`() throws {
+  @Test func `formatting does not change the result of a query`() throws {
     let series = SyntheticSeries.service(seed: 1)
     func responseBody(_ query: String) -> String? {
       let request = PrometheusAPIRequest.instant(query)

@@ -8,11 +8,11 @@ import Testing
 
 /// Keelson expands templates, and `promtool test rules` verifies that Prometheus produces the same
 /// text.
-@Suite struct `Rules beside Prometheus` {
+@Suite struct `Rules compared with Prometheus` {
   @Test(arguments: [
     0, 0.125, -0.000_012_345, 2.5, 59.9996, 999_999.5, 1_709_251_200.25, .nan, .infinity,
   ])
-  func `templates give the same texts`(value: Double) throws {
+  func `templates expand to the same text as in Prometheus`(value: Double) throws {
     let templates = #"""
       {{ $value }} {{ .Value | humanize }} {{ humanize1024 $value }} {{ humanize "1500" }}
       {{ humanizeDuration $value }} {{ humanizePercentage $value }} {{ humanizeTimestamp $value }}
@@ -33,7 +33,7 @@ import Testing
   }
 
   /// Set `KEELSON_RULES` to use another directory of rule files or PrometheusRules.
-  @Test func `those of Ceph are read, and their templates give the same texts`() throws {
+  @Test func `Ceph's rules are parsed, and their templates expand as in Prometheus`() throws {
     let path = ProcessInfo.processInfo.environment["KEELSON_RULES"] ?? "/etc/prometheus/ceph"
     let directory = try installed(path, by: "ceph-prometheus-alerts")
     var (rules, errors) = ([MonitoringRule](), [JSONFieldError]())

@@ -1,8 +1,8 @@
 import Foundation
 import Testing
 
-@Suite struct `Queries beside Prometheus` {
-  @Test func `all of Ceph's dashboards get the same answers`() throws {
+@Suite struct `Queries compared with Prometheus` {
+  @Test func `all queries of Ceph's dashboards return the same results as in Prometheus`() throws {
     let dashboards = try CephDashboards()
     let queries = dashboards.queries.sorted()
     let instants = queries.map { PrometheusAPIRequest.instant($0) }
@@ -15,7 +15,7 @@ import Testing
   }
 
   /// Set `KEELSON_QUERY_SEED` and `KEELSON_QUERIES` to change the seed and the number of queries.
-  @Test func `generated ones get the same answers`() throws {
+  @Test func `generated queries return the same results as in Prometheus`() throws {
     let environment = ProcessInfo.processInfo.environment
     let first = environment["KEELSON_QUERY_SEED"].flatMap { UInt64($0) } ?? 1
     let count = environment["KEELSON_QUERIES"].flatMap { Int($0) } ?? 500
@@ -28,7 +28,7 @@ import Testing
     report(responses, of: count, minDataFraction: 0.7)
   }
 
-  @Test func `syntax, order and the formats of numbers are the same`() throws {
+  @Test func `syntax, ordering and number formats match Prometheus`() throws {
     let queries = #"""
       -2 ^ 2 ^ -1 * 3 + 010 % 5 - 0x1F; 1024 ^ 3; 1e21; 1e-7; -0; +Inf; nan; 5.; 1 - -1
       vector(1e21); vector(1e-7); vector(123456789012345678); vector(0.000001); vector(5e-324)
@@ -42,7 +42,7 @@ import Testing
     try compare(queries) { $0.status == 200 }
   }
 
-  @Test func `wrong ones are refused in the same words`() throws {
+  @Test func `invalid queries are rejected with the same messages as in Prometheus`() throws {
     let queries = #"""
       up{; up{job; up{job=; up{job=api}; up{job="a" b="c"}; up{1="a"}; up{job}; up{,}; {}; {a=""}
       up{__name__="a"}; up{a=~"("}; "abc; `abc; "\q"; (up; up up; up +; * 2; up $; up 5; up "a"
@@ -65,7 +65,7 @@ import Testing
     try PrometheusComparison.rounded.run(reworded, over: SyntheticSeries.service(seed: 1))
   }
 
-  @Test func `parameters and lists are the same`() throws {
+  @Test func `parameter handling and list endpoints match Prometheus`() throws {
     func range(_ start: String, _ end: String, _ step: String, query: String = "info")
       -> PrometheusAPIRequest
     {

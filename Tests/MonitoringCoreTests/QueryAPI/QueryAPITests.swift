@@ -16,24 +16,24 @@ import Testing
     QueryAPI.handle(path: path, parameters: parameters, now: 9, source: source)?.body.text
   }
 
-  @Test func `federates the latest samples that are not stale`() {
+  @Test func `federation returns the latest samples that are not stale`() {
     #expect(
       text("/federate", ("match[]", "a")) == "# TYPE a untyped\n"
         + #"a{b="\"\n",instance=""} 1.5 5"# + "\n")
   }
 
-  @Test func `takes the limits and escaped names of Prometheus 3`() {
+  @Test func `the API accepts the limits and escaped names of Prometheus 3`() {
     #expect(
       text("/api/v1/labels", ("limit", "2")) == #"{"status":"success","data":["__name__","b"]}"#)
     #expect(text("/api/v1/label/U__c_2e_d__e/values") == #"{"status":"success","data":["f"]}"#)
   }
 
   @Test(arguments: ["NaN", "Inf", "1e300", "-9223372036854775808"])
-  func `refuses a time that it cannot count with`(time: String) {
+  func `the API rejects a non-finite or out-of-range time`(time: String) {
     #expect(text("/api/v1/query", ("query", "a"), ("time", time))?.contains("bad_data") == true)
   }
 
-  @Test func `leaves other paths to its caller`() {
+  @Test func `the API returns nil for a path that it does not serve`() {
     #expect(text("/api/v1/targets") == nil)
   }
 }

@@ -4,7 +4,7 @@ import Testing
 
 @testable import MonitoringCore
 
-@Suite struct `Pages of metrics` {
+@Suite struct `Exposition format parsing` {
   private let harness = ScrapeHarness()
   private static let page: Bytes = #"""
     # HELP files Open files,\nand a \\.
@@ -16,7 +16,7 @@ import Testing
     rule:sum +Inf
     """#
 
-  @Test func `labels, values, times and comments are read`() throws {
+  @Test func `labels, values, timestamps and comments are parsed`() throws {
     #expect(harness.scrape(Self.page).failure == nil)
     let files: Labels = ["__name__": "files", "job": "web", "path": "C:\\a \"b\"\n} #"]
     #expect(try harness.series("files")[files]?.map(\.value) == [1500])
@@ -27,13 +27,13 @@ import Testing
       harness.scraper.metadata == ["files": .init(type: "gauge", help: "Open files,\nand a \\.")])
   }
 
-  @Test func `a page that was saved on Windows is read`() throws {
+  @Test func `a page with a byte order mark and CRLF line endings is parsed`() throws {
     harness.scrape("\u{FEFF}# TYPE a counter\r\na 1\r\n\r\n")
     #expect(try harness.values("a") == [1])
     #expect(harness.scraper.metadata["a"]?.type == "counter")
   }
 
-  @Test func `OpenMetrics has times in seconds, exemplars and an end`() throws {
+  @Test func `OpenMetrics timestamps in seconds, exemplars and the EOF marker are parsed`() throws {
     harness.scrape("a_total 1 1800000000.25 # {trace=\"x\"} 0.5\n# EOF\n", isOpenMetrics: true)
     #expect(try harness.series("a_total").values.joined().map(\.time) == [1_800_000_000_250])
     #expect(
@@ -47,7 +47,7 @@ import Testing
     (#"a{b="1" c="2"} 1"#, .labelsEnd), (#"a{b="1",b="2"} 1"#, .repeatedLabel),
     ("a 1 1.5", .timestamp), ("a 1 NaN", .timestamp), ("a 1 2 3", .lineEnd),
   ])
-  func `a bad line is named, and nothing of its page is stored`(
+  func `an invalid line is reported, and no sample of its page is stored`(
     line: String, problem: SyntaxProblem
   )
     throws
@@ -64,7 +64,7 @@ import Testing
     }
   }
 
-  @Test func `a changed page is read alike with and without a cache`() {
+  @Test func `a mutated page is parsed identically with and without a cache`() {
     var random = PRNG(seed: 2)
     let characters = Array("{}\"\\,=# \n.e0".utf8) + [0, 0xFF]
     var readCount = 0

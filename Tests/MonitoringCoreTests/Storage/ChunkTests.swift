@@ -33,7 +33,7 @@ import Testing
     return encoded(samples).count * 8 / samples.count
   }
 
-  @Test func `every value and time comes back bit for bit`() throws {
+  @Test func `every value and timestamp round-trips bit for bit`() throws {
     for seed in UInt64(0)..<300 {
       var random = PRNG(seed: seed)
       var (kind, sample) = (random.below(6), Sample(time: 0, value: 0))
@@ -49,7 +49,7 @@ import Testing
     }
   }
 
-  @Test func `usual series take little more than their noise`() {
+  @Test func `typical series are compressed to little more than their entropy`() {
     var random = PRNG(seed: 1)
     #expect(bitsPerSample { _ in 0.1 + 0.2 } == 1)
     #expect(bitsPerSample { Double(1_000_000 + $0 * 15) } <= 3)
@@ -60,7 +60,7 @@ import Testing
     #expect(bitsPerSample { $0 == 9 ? Sample.staleMarker : Double(random.below(64)) } <= 10)
   }
 
-  @Test func `decoders refuse changed bytes or read them, and never trap`() {
+  @Test func `decoders reject or decode corrupted bytes, and never trap`() {
     var random = PRNG(seed: 2)
     let samples = (1...40).map {
       Sample(time: $0 * $0, value: value(of: Int($0 / 7), after: 5, &random))

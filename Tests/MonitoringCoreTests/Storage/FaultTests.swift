@@ -4,14 +4,14 @@ import Testing
 
 @testable import MonitoringCore
 
-@Suite struct `Faults of the storage` {
+@Suite struct `Storage faults` {
   private let harness: SeriesStoreHarness
 
   init() throws {
     harness = try SeriesStoreHarness()
   }
 
-  @Test func `a kill behind any operation loses one tick's samples at most`() throws {
+  @Test func `a crash after any disk operation loses at most one tick's samples`() throws {
     var kills: [(files: [FilePath: [UInt8]], appended: [Labels: [BitExactSample]])] = []
     harness.disk.onChange = { [unowned harness] in kills.append(($0, harness.appended)) }
     harness.scrape(times: 10, every: 1800)
@@ -26,7 +26,8 @@ import Testing
     }
   }
 
-  @Test func `a log that is torn at any byte gives its whole batches, and the loss is told`() throws
+  @Test func `a log truncated at any byte yields its complete batches, and the loss is logged`()
+    throws
   {
     var ends: [Int] = []
     for _ in 0..<4 {
@@ -42,7 +43,7 @@ import Testing
     }
   }
 
-  @Test func `a changed byte of a block is told, and gives no wrong sample`() throws {
+  @Test func `a corrupted byte in a block is reported and yields no incorrect sample`() throws {
     harness.scrape(times: 4, every: 1800)
     let (path, block) = try #require(harness.disk.files.first)
     let directoryEnd =
@@ -58,7 +59,7 @@ import Testing
     }
   }
 
-  @Test func `a full disk is told once, and nothing is lost if room comes in time`() throws {
+  @Test func `a full disk is logged once, and no data is lost if space is freed in time`() throws {
     harness.disk.capacity = 150
     harness.scrape(times: 30, every: 600)
     #expect(harness.logMessages.map(\.fields) == [[["reason", "1.log: the disk is full"]]])
@@ -69,14 +70,14 @@ import Testing
     #expect(try SeriesStoreHarness(files: harness.disk.files).snapshot.points() == harness.appended)
   }
 
-  @Test func `a disk that stays full does not fill the memory`() throws {
+  @Test func `memory use stays bounded while the disk stays full`() throws {
     harness.disk.capacity = 0
     harness.scrape(times: 48, every: 3600)
     #expect(try harness.snapshot.points() == harness.appended.mapValues { $0.suffix(6) })
     #expect(harness.logMessages.contains { $0.text.contains("dropped the oldest samples") })
   }
 
-  @Test func `a log of a later version is refused`() {
+  @Test func `a log with a newer format version is rejected`() {
     var header = ByteBuffer()
     header.write(checked: Bytes([14] + "keelson.series".utf8 + [2]))
     #expect(throws: StorageError.unknownVersion("7.log", 2)) {

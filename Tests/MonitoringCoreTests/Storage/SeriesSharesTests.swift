@@ -2,21 +2,21 @@ import Testing
 
 @testable import MonitoringCore
 
-@Suite struct `The shares of the series limit` {
+@Suite struct `Shares of the series limit` {
   func fill(_ shares: inout SeriesShares, for owner: String, upTo limit: Int = .max) -> Int {
     var count = 0
     while count < limit, shares.allocate(1, for: owner) { count += 1 }
     return count
   }
 
-  @Test func `let one namespace use most of an idle monitor, and leave room for others`() {
+  @Test func `one namespace can use most of an idle monitor, but capacity remains for others`() {
     var shares = SeriesShares(capacity: 10_000)
     let counts = ["a", "b", SeriesShares.cluster].map { fill(&shares, for: $0) }
     #expect(counts[0] >= 8000 && counts[1] >= 1500 && counts[2] > 0)
     #expect(counts.reduce(0, +) == 10_000)
   }
 
-  @Test func `keep what the others had, whichever target is scraped first`() {
+  @Test func `owners keep their previous shares, whichever target is scraped first`() {
     var shares = SeriesShares(capacity: 10_000)
     _ = (fill(&shares, for: SeriesShares.cluster, upTo: 3000), fill(&shares, for: "b", upTo: 2000))
     shares = shares.next

@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct `The series store` {
   @Test(arguments: UInt64(0)..<5)
-  func `queries over blocks and heads agree with a plain list`(seed: UInt64) throws {
+  func `queries over blocks and heads match a reference list of samples`(seed: UInt64) throws {
     var random = PRNG(seed: seed)
     func pick<Item>(_ items: Item...) -> Item { items[random.below(items.count)] }
     let harness = try SeriesStoreHarness()
@@ -37,7 +37,7 @@ import Testing
     #expect(try SeriesStoreHarness(files: harness.disk.files).snapshot.points() == harness.appended)
   }
 
-  @Test func `a snapshot stays as it was while samples come`() throws {
+  @Test func `a snapshot does not change while samples are appended`() throws {
     let harness = try SeriesStoreHarness()
     harness.scrape(times: 5, every: 1)
     let (snapshot, before) = (harness.snapshot, harness.appended)
@@ -45,7 +45,7 @@ import Testing
     #expect(try snapshot.points() == before)
   }
 
-  @Test func `samples are kept for two weeks`() throws {
+  @Test func `samples are retained for two weeks`() throws {
     let harness = try SeriesStoreHarness()
     harness.scrape(times: 16 * 24, every: 3600)
     let oldest = try #require(try harness.snapshot.points()[["__name__": "a"]]?.first)
@@ -53,7 +53,7 @@ import Testing
     #expect(harness.disk.files.count <= 14 * 12 + 2)
   }
 
-  @Test func `the oldest blocks go when the files are too large`() throws {
+  @Test func `the oldest blocks are deleted when the files exceed the size limit`() throws {
     let harness = try SeriesStoreHarness { $0.bytesMax = 4000 }
     harness.scrape(times: 1000, every: 2)
     #expect((3000...4000).contains(harness.disk.usedBytes))
@@ -63,7 +63,7 @@ import Testing
     #expect(harness.logMessages.contains { $0.text.contains("size limit") })
   }
 
-  @Test func `series that have ended leave the memory and make room`() throws {
+  @Test func `ended series are removed from memory and free capacity for new series`() throws {
     let harness = try SeriesStoreHarness { $0.seriesMax = 10 }
     for generation in 0..<5 {
       for pod in 0..<10 {
@@ -76,7 +76,7 @@ import Testing
     #expect(try harness.snapshot.points().count == 50)
   }
 
-  @Test func `samples are taken again soon after the clock is set back`() throws {
+  @Test func `samples are accepted again soon after the clock is set back`() throws {
     let harness = try SeriesStoreHarness()
     harness.scrape(times: 10, every: 60)
     harness.now -= 300_000

@@ -40,7 +40,7 @@ import Testing
     - {kind: Service, metadata: {name: web, namespace: b}, spec: {type: ExternalName, externalName: x}}
     """
 
-  @Test func `objects become records, with the API's defaults`() throws {
+  @Test func `objects are converted to records with the API's defaults`() throws {
     var service = ServiceRecord(
       clusterIPs: [try #require(IPAddress("10.96.0.5"))],
       ports: [
@@ -74,7 +74,7 @@ import Testing
 
   /// These bytes are persisted in stores and must not change. They are written by hand from the
   /// format's rules.
-  @Test func `keys and values have their documented form`() throws {
+  @Test func `keys and values are encoded in the documented format`() throws {
     let port = NamedPort(name: "p", transport: .udp, number: 300)
     let address = IPAddress(.v4, bits: 9)
     var service = ServiceRecord(clusterIPs: [address], ports: [port])
@@ -140,7 +140,7 @@ import Testing
     ("externalIPs: [192.0.2.8]", "nonsense", "[]", "[192.0.2.8, fd00::8]"),
     ("", "", "[192.0.2.8, fd00::8]", "[]"),
   ])
-  func `source ranges restrict a balancer's addresses of both families`(
+  func `source ranges restrict a load balancer's addresses of both IP families`(
     spec: String, annotation: String, open: String, restricted: String
   ) throws {
     let text = """
@@ -158,7 +158,7 @@ import Testing
     #expect(found == [open, restricted])
   }
 
-  @Test func `damaged input is refused, or gives a record that survives encoding`() throws {
+  @Test func `corrupted input is rejected or yields a record that round-trips`() throws {
     var random = PRNG(seed: 1)
     func corrupted(_ bytes: Bytes) -> Bytes {
       var bytes = bytes.array
@@ -184,7 +184,7 @@ import Testing
     }
   }
 
-  @Test func `a mistake in a table file is named`() {
+  @Test func `an error in a table file is reported with its location`() {
     let service = "kind: Service\nmetadata: {name: a}\n"
     let cases = [
       ("a: [", "line "), ("kind: Pod\nmetadata: {name: a}", "object 1 (Pod/a): the kind must be"),

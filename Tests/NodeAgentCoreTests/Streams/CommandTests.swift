@@ -5,7 +5,7 @@ import Testing
 
 @testable import NodeAgentCore
 
-@Suite struct `A command's session` {
+@Suite struct `An exec session` {
   private let request = StreamRequest(
     container: "main", command: ["sh"], hasInput: true, hasErrors: false, isTerminal: true)
 
@@ -13,7 +13,9 @@ import Testing
     try SessionDriver(.command(request), SessionDriver.webSocket(subprotocol))
   }
 
-  @Test func `carries input, sizes, output and the exit code over channels`() throws {
+  @Test func `a session carries input, terminal sizes, output and the exit code over WebSocket`()
+    throws
+  {
     let driver = try driver("other, v5.channel.k8s.io")
     let messages: [Bytes] = [
       "\0in", "\u{4}{\"Width\":80,", "\u{4}\"Height\":24}\n", Bytes([255, 0]), "\0late",
@@ -36,7 +38,7 @@ import Testing
     #expect(driver.drainMessages().isEmpty && driver.closeReason == .clientDisconnected)
   }
 
-  @Test func `speaks base64 to old clients, and says nothing of success`() throws {
+  @Test func `a session uses base64 for old clients, and sends no status on success`() throws {
     let driver = try driver("base64.channel.k8s.io")
     driver.sendMessage("0aW4=", as: .text)
     driver.supervisorSends(.output("out"), .exited(code: 0))
@@ -44,7 +46,7 @@ import Testing
     #expect(driver.drainMessages() == ["1", "1b3V0", .normalClosure])
   }
 
-  @Test func `cuts a long message into frames that a supervisor takes`() throws {
+  @Test func `a long message is split into frames within the supervisor's size limit`() throws {
     let driver = try driver("v4.channel.k8s.io")
     driver.sendMessage(Bytes([UInt8](repeating: 0, count: SupervisorFrame.payloadBytesMax + 2)))
     var count = 0
@@ -52,7 +54,7 @@ import Testing
     #expect(count == SupervisorFrame.payloadBytesMax + 1)
   }
 
-  @Test func `fails where the supervisor goes without an exit code`() throws {
+  @Test func `a session fails if the supervisor disconnects without an exit code`() throws {
     for event in [LinkEvent.ended, .closed, .unreachable(reason: "no"), .received("nonsense")] {
       let driver = try driver("v4.channel.k8s.io")
       driver.step(.link(LinkID(0), event))
@@ -61,14 +63,14 @@ import Testing
     }
   }
 
-  @Test func `says why where this side ends it early`() throws {
+  @Test func `an interrupted session sends the reason to the client`() throws {
     let driver = try driver("channel.k8s.io")
     driver.step(.interrupted(reason: "the agent stops"))
     let message = try #require(driver.drainMessages().dropFirst().first)
     #expect(message.text.hasSuffix("the agent stops") && driver.closeReason == .interrupted)
   }
 
-  @Test func `begins over SPDY when all streams are open, and loses no early input`() throws {
+  @Test func `a SPDY session starts when all streams are open, and loses no early input`() throws {
     let driver = try SessionDriver(
       .command(request), SessionDriver.spdy("v5.channel.k8s.io, v3.channel.k8s.io"))
     #expect(driver.session.responseHeaders["x-stream-protocol-version"] == "v3.channel.k8s.io")
@@ -86,7 +88,7 @@ import Testing
     #expect(try driver.drainFrames() == expected)
   }
 
-  @Test func `is refused without a command, a stream or a common protocol`() throws {
+  @Test func `a request without a command, a stream or a common protocol is rejected`() throws {
     for text in ["output=1", "command=sh", "command=sh&error=1&tty=1"] {
       let query = try #require(URLQuery(ArraySlice(text.utf8)))
       #expect(throws: AgentPortError.self) { try StreamPurpose.exec(in: "main", query) }
@@ -96,7 +98,7 @@ import Testing
     }
   }
 
-  @Test func `stays open whatever a client says on its channels`() throws {
+  @Test func `a session stays open for arbitrary client data on its channels`() throws {
     let driver = try driver("v5.channel.k8s.io")
     let pieces: [Bytes] = [
       "{", "}", "\"Width\":", ",\"Height\":", "-1", "99999999", "\0", Bytes([255]),

@@ -4,7 +4,7 @@ import Testing
 
 @testable import NodeAgentCore
 
-@Suite struct `A forwarded port` {
+@Suite struct `A port-forward session` {
   /// A session with one connection, with the error stream 1 and the data stream 3.
   private let driver: SessionDriver
 
@@ -15,7 +15,7 @@ import Testing
     try #require(driver.drainCommands(3) == [.connect(.port(80))])
   }
 
-  @Test func `still answers a client that has ended its side`() throws {
+  @Test func `a client that has half-closed still receives the pod's data`() throws {
     driver.send(.data(stream: 3, "question", isLast: true))
     #expect(driver.drainCommands(3) == [.send("question"), .endOutput])
     for event in [LinkEvent.received("answer"), .ended] { driver.step(.link(LinkID(3), event)) }
@@ -24,14 +24,14 @@ import Testing
     #expect(driver.drainCommands(3) == [.disconnect] && !driver.session.isFinished)
   }
 
-  @Test func `still feeds a pod that has ended its side`() throws {
+  @Test func `a pod that has half-closed still receives the client's data`() throws {
     driver.step(.link(LinkID(3), .ended))
     driver.send(.data(stream: 3, "more", isLast: true))
     #expect(try driver.drainFrames() == [.end(3), .end(1)])
     #expect(driver.drainCommands(3) == [.send("more"), .disconnect])
   }
 
-  @Test func `has a bound of connections, and a reset makes room`() throws {
+  @Test func `the number of connections is limited, and a reset frees a slot`() throws {
     let bound = PortForwardStreamHandler.connectionsMax
     for pair in 1...bound { driver.send(.opening(UInt32(3 + 2 * pair), "error", pair: pair)) }
     let last = UInt32(3 + 2 * bound)
@@ -43,12 +43,12 @@ import Testing
     #expect(try driver.drainFrames() == [.end(3), .end(1), .accept(stream: last + 2)])
   }
 
-  @Test func `ends where a client uses a stream's number twice`() {
+  @Test func `the session is closed if a client reuses a stream ID`() {
     driver.send(.opening(5, "error"), .opening(3, "data"))
     #expect(driver.closeReason == .badStreamNumber && driver.drainCommands(3).isEmpty)
   }
 
-  @Test func `has two plain channels that begin with its number`() throws {
+  @Test func `over WebSocket, each port has two channels that start with the port number`() throws {
     let plain = try SessionDriver(
       .portForward(ports: [80, 256]), SessionDriver.webSocket("v4.channel.k8s.io"))
     #expect(plain.drainMessages().map(Hex.encode) == ["005000", "015000", "020001", "030001"])
@@ -62,7 +62,7 @@ import Testing
       ])
   }
 
-  @Test func `connects once and disconnects once, in whatever order things happen`() {
+  @Test func `each link connects once and disconnects once, for any order of events`() {
     var random = PRNG(seed: 1)
     for stream in stride(from: UInt32(7), to: 2_000, by: 4) {
       driver.send(.opening(stream - 2, "error"), .opening(stream, "data"))

@@ -46,7 +46,8 @@ import Testing
     return Set(cached.batch(for: [:]).changes)
   }
 
-  @Test mutating func `costs the size of a change with thousands of Services, and stays bounded`() {
+  @Test mutating func `a write costs only the size of the change, and the file size stays bounded`()
+  {
     var expected = (0..<5000).map { slice($0, 100) }
     let fullSize = save(expected)
     var (random, written) = (PRNG(seed: 1), 0)
@@ -61,7 +62,7 @@ import Testing
     #expect(load(file) == Set(expected))
   }
 
-  @Test mutating func `yields an earlier state or nothing, whichever byte is damaged`() {
+  @Test mutating func `corruption of any byte yields an earlier state or nothing`() {
     save([slice(1, 100)])
     let firstBlockEnd = file.count
     save([slice(1, 101)])
@@ -78,7 +79,8 @@ import Testing
 
   /// The checksum is recomputed, so that the changes reach the parsers of keys and records.
   @Test(arguments: UInt64(0)..<20)
-  mutating func `survives random changes behind a valid checksum`(seed: UInt64) throws {
+  mutating func `random changes with a valid checksum do not crash the decoder`(seed: UInt64) throws
+  {
     save([slice(1, 1, 100), slice(2, 2)], pods: ["a": pod(1), "b": pod(2)])
     let header = Bytes("keelson cache 1\n")
     var reader = ByteReader(file.dropFirst(header.count))
@@ -109,13 +111,13 @@ import Testing
     #expect((1..<500).contains(accepted))
   }
 
-  @Test mutating func `keeps all endpoints when only the proxy restarts`() throws {
+  @Test mutating func `the cache keeps all endpoints when only the proxy restarts`() throws {
     save([slice(1, 1, 100)], pods: ["a": pod(1)])
     var cached = try #require(CachedServices(decoding: file, boot: "first"))
     #expect(cached.batch(for: ["a": pod(1, listens: false)]).changes == [slice(1, 1, 100)])
   }
 
-  @Test mutating func `follows pods to their new addresses after a reboot`() throws {
+  @Test mutating func `the cache maps pods to their new addresses after a reboot`() throws {
     save([slice(1, 1, 100), slice(2, 2)], pods: ["a": pod(1), "b": pod(2)])
     var cached = try #require(CachedServices(decoding: file, boot: "second"))
     #expect(cached.batch(for: [:]).changes == [slice(1, 100), slice(2)])

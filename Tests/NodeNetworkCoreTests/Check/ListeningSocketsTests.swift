@@ -4,7 +4,7 @@ import Testing
 @testable import NodeNetworkCore
 
 @Suite struct `The parser of listening sockets` {
-  @Test func `reads the kernel's lists of sockets`() {
+  @Test func `the parser reads the kernel's socket tables`() {
     let text = """
       sl local_address rem_address st
       0: 0100007F:0050 00000000:0000 0A

@@ -7,7 +7,7 @@ import Testing
   private let server = ServerUnderTest()
   private let web = Question(name("web.br.svc.cluster.local"), .a)
 
-  @Test func `its pods share one rate, and other clients keep theirs`() {
+  @Test func `the pods of a namespace share one rate limit, which does not affect other clients`() {
     for number in 0..<2500 { server.send(web, from: 10 + number % 20, in: "a") }
     #expect(server.answers.count == 2000 && server.reported == [podAddress(10)])
     server.answers = []
@@ -19,7 +19,7 @@ import Testing
     #expect(server.answers.count == 52 && server.reported.count == 1)
   }
 
-  @Test func `more pods do not take the reserve of another namespace`() {
+  @Test func `more pods cannot use up the reserve of another namespace`() {
     for number in 0..<2000 {
       server.send(Question(name("\(number).a"), .a), from: 10 + number % 100, in: "a")
     }

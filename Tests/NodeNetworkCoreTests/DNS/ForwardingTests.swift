@@ -4,7 +4,7 @@ import Testing
 
 @testable import NodeNetworkCore
 
-@Suite struct `Forwarding of other names` {
+@Suite struct `Forwarding to upstream DNS servers` {
   let shop = name("shop.test")
 
   @Test func `an answer is cached for its shortest TTL`() {  // RFC 2308 §5, RFC 2181 §8
@@ -28,12 +28,12 @@ import Testing
     }
   }
 
-  @Test func `an answer that is not cached is not to be kept by the client either`() {
+  @Test func `an answer that is not cached has a TTL of zero for the client too`() {
     let answer = ServerUnderTest().query("shop.test") { _ in found(shop, seconds: 1 << 31) }
     #expect(answer?.records.map(\.ttlSeconds) == [0])
   }
 
-  @Test func `the oldest entries make room`() {
+  @Test func `the oldest cache entries are evicted first`() {
     var map = ExpiringMap<Int, Int>(weightMax: 100)
     let now = Instant(nanoseconds: 0)
     for key in 0..<1000 { map.insert(key, for: key, until: now + .seconds(1), weight: 10) }
@@ -41,7 +41,7 @@ import Testing
     #expect((0..<1000).compactMap { map.entry(for: $0, at: now)?.value } == Array(990..<1000))
   }
 
-  @Test func `a silent upstream goes last for a while, and one that refuses does not`() {
+  @Test func `an unresponsive upstream is tried last for a while, but a refusing one is not`() {
     let server = ServerUnderTest(upstreams: ["silent", "refusing", "good"])
     func queriedUpstreams(for text: String) -> [String] {
       var queriedUpstreams: [String] = []
@@ -58,7 +58,7 @@ import Testing
     #expect(queriedUpstreams(for: "c") == ["silent", "refusing", "good"])
   }
 
-  @Test func `an upstream that sends questions back is not asked again`() {
+  @Test func `an upstream that forwards queries back to this server is no longer used`() {
     let server = ServerUnderTest()
     _ = server.query("shop.test") { attempt in
       server.send(attempt.lookup.question, from: 3)
@@ -69,7 +69,7 @@ import Testing
     #expect(server.attempts.isEmpty && server.answers == [Answer(.serverFailure)])
   }
 
-  @Test func `equal questions share a flight, and waiting is bounded`() {
+  @Test func `identical queries share one upstream request, and the waiters are limited`() {
     let server = ServerUnderTest()
     for pod in 0..<3 { server.send(Question(shop, .a), from: pod) }
     #expect(server.attempts.count == 1)
@@ -87,7 +87,7 @@ import Testing
     #expect(server.attempts.count == 1)
   }
 
-  @Test func `only the response to the query counts`() throws {
+  @Test func `only a response that matches the query is accepted`() throws {
     var exchange = UpstreamQuery(Lookup(question: Question(shop, .a)), id: 7)
     let response = try DNSMessage(decoding: exchange.bytes).response(found(shop))
     let table: [((inout DNSMessage) -> Void, UpstreamQuery.ResponseOutcome)] = [

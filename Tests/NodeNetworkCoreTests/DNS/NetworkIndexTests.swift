@@ -31,7 +31,7 @@ import Testing
     return names.map { zone.answer(Question(name($0), .any)) }
   }
 
-  @Test func `changes, a fresh list and the copy give the same answers`() throws {
+  @Test func `incremental changes, a full list and the saved copy give the same answers`() throws {
     var random = PRNG(seed: 10)
     var index = ServerUnderTest().core.zone.index
     var store = Dictionary(uniqueKeysWithValues: index.records.map { ($0.key, $0) })
@@ -47,7 +47,7 @@ import Testing
     }
   }
 
-  @Test func `a pod's hostname is the first name of its address, every time`() {
+  @Test func `a pod's hostname is always the first name for its address`() {
     let server = ServerUnderTest()
     var zone = server.core.zone
     for (service, hostname) in [("a", nil), ("b", "db-0")] {
@@ -65,7 +65,7 @@ import Testing
     #expect(server.answers.map { $0.records.flatMap(\.data.names) } == [names, names])
   }
 
-  @Test func `the names that lead to a pod's address exist`() {  // RFC 8020
+  @Test func `the parent names of a pod's reverse name exist`() {  // RFC 8020
     let zone = ServerUnderTest().core.zone
     func answer(_ text: String) -> Answer? {
       zone.answer(Question(name(text + ".in-addr.arpa"), .ns))
@@ -77,7 +77,7 @@ import Testing
     for foreign in ["10", "245.10", "x.244.10"] { #expect(answer(foreign) == nil) }
   }
 
-  @Test func `a reverse name spells a range in one way only`() {
+  @Test func `a reverse name maps to exactly one IP range`() {
     let ranges = ["2.0.192.in-addr": "192.0.2.0/24", "1.D.f.ip6": "fd10::/12", "ip6": "::/0"]
     for (text, range) in ranges { #expect(name(text + ".arpa").reversedRange == IPRange(range)) }
     let long = String(repeating: "0.", count: 33) + "ip6"
@@ -86,7 +86,7 @@ import Testing
     }
   }
 
-  @Test func `a copy that is cut or changed anywhere is refused`() {
+  @Test func `a saved copy that is truncated or modified anywhere is rejected`() {
     let copy = ServerUnderTest().core.zone.index.encoded()
     for offset in 0..<copy.count {
       var changed = copy.array
@@ -96,7 +96,7 @@ import Testing
     }
   }
 
-  @Test func `every odd name in the domain gets an answer`() {
+  @Test func `every unusual name in the cluster domain gets an answer`() {
     let fragments = [
       "svc", "pod", "dns", "br", "web", "_", "_tcp", "-", "--", "1-2-3-4", "é", "\0",
     ]

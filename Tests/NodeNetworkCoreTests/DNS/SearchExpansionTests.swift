@@ -27,7 +27,7 @@ import Testing
     return (nil, steps.count)
   }
 
-  @Test func `a search ends where it ends without the server's help`() {
+  @Test func `server-side expansion gives the same result as the client's own search`() {
     let texts = [
       "web", "web.br", "web.br.svc", "web.br.svc.cluster.local", "gone", "gone.br",
       "gone.br.svc.cluster.local", "db-0.app", "db-0.app.br.svc.cluster.local", "www.shop.com",

@@ -4,7 +4,7 @@ import NetworkModel
 import NodeNetworkCore
 import Testing
 
-@Suite struct `The test of Ingress backends` {
+@Suite struct `Ingress backend checks` {
   private var checks = BackendChecks()
 
   /// Returns whether the backend was tested.
@@ -18,7 +18,10 @@ import Testing
     return !targets.isEmpty
   }
 
-  @Test mutating func `runs from haproxy's first error until a connection succeeds`() throws {
+  @Test
+  mutating func `a backend is checked from haproxy's first error until a connection succeeds`()
+    throws
+  {
     #expect(try !round(errors: 0, failure: "timed out"))
     for _ in 0..<3 {
       #expect(checks.problems { _, _ in nil }.isEmpty)

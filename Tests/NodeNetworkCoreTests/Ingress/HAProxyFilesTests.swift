@@ -24,7 +24,8 @@ import Testing
     return Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0.text) })
   }
 
-  @Test func `any path is one Lua string, and changes no configuration`() throws {
+  @Test func `any path is encoded as one Lua string, and does not change the configuration`() throws
+  {
     func delimiters(_ files: [String: String]) throws -> [UInt8] {
       try #require(files["data.lua"]).utf8.filter { $0 < 0x20 || $0 == UInt8(ascii: "\"") }
     }
@@ -39,7 +40,7 @@ import Testing
   }
 
   @Test(arguments: ["odd name", "odd\nname", "odd;name", "[odd]", "${odd}", "!odd", "odd.*"])
-  func `a name that the API would have refused reaches no file`(name: String) {
+  func `a name that the API would have rejected is not written to any file`(name: String) {
     #expect(files(host: "odd").values.contains { $0.contains("odd") })
     for written in [files(host: name), files(service: name)] {
       #expect(!written.values.contains { $0.contains("odd") })

@@ -56,12 +56,12 @@ import Testing
     return .batch(NetworkBatch([.endpoints(web.service, slice: "a", slice)], revision: revision))
   }
 
-  @Test mutating func `leaves an earlier haproxy alone until it knows the endpoints`() {
+  @Test mutating func `an existing haproxy is left unchanged until the endpoints are known`() {
     #expect(list().endpoints == nil)
     #expect(step(batch("10.0.0.1", at: 1)).endpoints == ["10.0.0.1"])
   }
 
-  @Test mutating func `without an Ingress it writes nothing, and no pod waits for it`() {
+  @Test mutating func `without an Ingress, nothing is written and no pod has to wait`() {
     #expect(step(batch(at: 1)).endpoints == nil)
     #expect(list(hasIngress: false).endpoints == [])
     #expect(step(served).write == nil)
@@ -69,7 +69,8 @@ import Testing
     #expect(change.endpoints == nil && change.appliedRevision == 2)
   }
 
-  @Test mutating func `gathers changes behind an order, and confirms only what that held`() {
+  @Test mutating func `changes during an update are batched, and only applied ones are confirmed`()
+  {
     list()
     #expect(step(batch("10.0.0.1", at: 1)).appliedRevision == nil)
     #expect(step(batch("10.0.0.2", at: 2)).endpoints == nil)
@@ -79,7 +80,7 @@ import Testing
     #expect(step(served).appliedRevision == 3)
   }
 
-  @Test mutating func `prefers ready endpoints and one family, and never takes loopback`() {
+  @Test mutating func `ready endpoints of one family are preferred, and loopback is never used`() {
     list()
     let mixed = batch("fd00::1", "10.0.0.1", "127.0.0.1", terminating: ["10.0.0.2"], at: 1)
     #expect(step(mixed).endpoints == ["10.0.0.1"])
@@ -100,7 +101,8 @@ import Testing
     return true
   }
 
-  @Test mutating func `limits a namespace's reloads only if others are served`() {
+  @Test mutating func `a namespace's reloads are rate-limited only if other namespaces are served`()
+  {
     list()
     step(batch("10.0.0.1", at: 1))
     step(served)
@@ -115,7 +117,7 @@ import Testing
     #expect(atOnce == [false, true])
   }
 
-  @Test mutating func `tries an order and a report again after a pause`() throws {
+  @Test mutating func `a failed update and a failed report are retried after a delay`() throws {
     list()
     step(batch("10.0.0.1", at: 1))
     let failed = step(.failed(reason: "the port is taken"))

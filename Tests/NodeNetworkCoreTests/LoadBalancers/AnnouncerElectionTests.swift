@@ -52,10 +52,10 @@ private struct Segment {
   }
 }
 
-@Suite struct `Nodes that watch an address` {
+@Suite struct `Load balancer IP election` {
   private let second = Int(Duration.seconds(1) / Announcer.interval)
 
-  @Test func `move it within a second, even without the store`() {
+  @Test func `a standby takes over the address within a second, even without the store`() {
     var segment = Segment("a", "b", "c")
     #expect(segment.holders == ["a"])
     (segment.partitioned, segment.withoutStore) = (["a"], ["a", "b", "c"])
@@ -63,7 +63,7 @@ private struct Segment {
     #expect(segment.holders == ["b"])
   }
 
-  @Test func `leave it where it is when the lost node comes back`() {
+  @Test func `the address does not move back when the failed node returns`() {
     for var segment in [Segment("a", "b"), Segment("a", "b", "c")] {
       (segment.partitioned, segment.withoutStore) = (["a"], ["a"])
       segment.run(ticks: 2 * second)
@@ -73,7 +73,7 @@ private struct Segment {
     }
   }
 
-  @Test func `leave it where it is when the lost node restarts before the record changes`() {
+  @Test func `the address does not move back if the failed node restarts before a record update`() {
     for var segment in [Segment("a", "b"), Segment("a", "b", "c")] {
       (segment.partitioned, segment.withoutStore, segment.hasReconciler) = (["a"], ["a"], false)
       segment.run(ticks: 2 * second)
@@ -88,7 +88,7 @@ private struct Segment {
     }
   }
 
-  @Test func `list the holder first when the node that replaced it restarts`() {
+  @Test func `the record lists the holder first after the node that replaced it restarts`() {
     var segment = Segment("a", "b")
     segment.partitioned = ["a"]
     segment.run(ticks: 2 * second)
@@ -98,7 +98,7 @@ private struct Segment {
     #expect(segment.holders == ["a"] && segment.record.nodes == ["a", "b"])
   }
 
-  @Test func `keep it at a first node that restarts within the timeout`() {
+  @Test func `the first node keeps the address if it restarts within the timeout`() {
     for var segment in [Segment("a"), Segment("a", "b"), Segment("a", "b", "c")] {
       segment.elections["a"] = nil
       segment.run(ticks: 2)
@@ -108,7 +108,7 @@ private struct Segment {
     }
   }
 
-  @Test func `keep it through an outage of the store`() {
+  @Test func `the holder keeps the address during a store outage`() {
     for var segment in [Segment("a"), Segment("a", "b"), Segment("a", "b", "c")] {
       segment.withoutStore = ["a", "b", "c"]
       segment.run(ticks: 5 * second)
@@ -117,21 +117,23 @@ private struct Segment {
   }
 
   @Test(arguments: [(["a"], "b"), (["b"], "a"), (["a", "b", "c"], "a")])
-  func `let the store decide if only beats are lost`(partitioned: [String], holder: String) {
+  func `the store decides the holder if only heartbeats are lost`(
+    partitioned: [String], holder: String
+  ) {
     var segment = Segment("a", "b", "c")
     segment.partitioned = Set(partitioned)
     segment.run(ticks: 5 * second)
     #expect(segment.holders == [holder])
   }
 
-  @Test func `do not write for ever if two are parted and both have the store`() {
+  @Test func `two partitioned nodes that both reach the store do not update the record forever`() {
     var segment = Segment("a", "b")
     segment.partitioned = ["a"]
     segment.run(ticks: 10 * second)
     #expect(segment.holders == ["a", "b"] && segment.record.term == 2)
   }
 
-  @Test func `come to rest with one holder after any faults`() {
+  @Test func `the nodes converge on one holder after random faults`() {
     for seed: UInt64 in 0..<60 {
       var random = PRNG(seed: seed)
       var segment = seed < 20 ? Segment("a", "b") : Segment("a", "b", "c", "d")

@@ -5,11 +5,11 @@ import Testing
 
 /// Tests/EndToEnd/network/cluster/test_balancers.py checks the responses against real Linux
 /// requests.
-@Suite struct `Frames of load balancers` {
+@Suite struct `Load balancer frames` {
   private let macAddress: [UInt8] = [2, 0, 0, 0, 0, 1]
   private let addresses = ["192.0.2.7", "2001:db8::7"].compactMap { IPAddress($0) }
 
-  @Test func `a long beat is cut into frames that fit every link`() {
+  @Test func `a long heartbeat is split into frames that fit every link`() {
     let statuses = (0..<100).map {
       LoadBalancerHeartbeat.AddressStatus(
         address: addresses[1].advanced(by: UInt128($0)), term: .max, isHolder: $0 < 50)
@@ -22,13 +22,13 @@ import Testing
     #expect(padded.flatMap { LoadBalancerHeartbeat($0)?.statuses ?? [] } == statuses)
   }
 
-  @Test func `an announcement is no question, so that two holders do not answer each other`() {
+  @Test func `an announcement is not parsed as a request, so two holders do not loop`() {
     for address in addresses {
       #expect(NeighbourRequest(.announcement(address, at: macAddress)) == nil)
     }
   }
 
-  @Test func `of all forms of a solicitation only the whole one with its checksum counts`() {
+  @Test func `a neighbor solicitation is accepted only if it is complete with a valid checksum`() {
     var packet = EthernetFrame.announcement(addresses[1], at: macAddress).payload
     func requestedAddress(_ packet: [UInt8]) -> IPAddress? {
       NeighbourRequest(
@@ -47,7 +47,7 @@ import Testing
     }
   }
 
-  @Test func `a beat that is cut short is none`() {
+  @Test func `a truncated heartbeat is rejected`() {
     let heartbeat = LoadBalancerHeartbeat(
       node: "n1", statuses: addresses.map { .init(address: $0, term: 300, isHolder: true) })
     let bytes = heartbeat.frames(from: macAddress)[0].bytes

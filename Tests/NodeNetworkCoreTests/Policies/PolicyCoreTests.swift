@@ -3,7 +3,7 @@ import EtcdAPI
 import NodeNetworkCore
 import Testing
 
-@Suite struct `The core of network policies` {
+@Suite struct `PolicyCore` {
   private var core = PolicyCore(nameServers: [], entropy: 1)
   private var now = Instant(nanoseconds: 0)
   private var cache: Bytes?
@@ -37,12 +37,12 @@ import Testing
     return step(.podUpdated(uid: name, text), .attached(uid: name, addresses))
   }
 
-  @Test mutating func `leaves the kernel alone while no policy selects a pod of the node`() {
+  @Test mutating func `the kernel is not changed while no policy selects a local pod`() {
     #expect(step(.start(tables: []), list(denyAll)) == [])
     #expect(attach("y", at: addresses) == ["admit y"])
   }
 
-  @Test mutating func `admits a pod only when the tables of both families isolate it`() {
+  @Test mutating func `a pod is admitted only when the tables of both IP families isolate it`() {
     _ = step(.start(tables: []))
     #expect(attach("x", at: addresses) == [])
     #expect(step(list(denyAll)) == ["IPv4 synchronize", "IPv6 synchronize"])
@@ -51,7 +51,7 @@ import Testing
     #expect(step(.addressesChanged(uid: "x", [])) == ["IPv4 remove", "IPv6 remove"])
   }
 
-  @Test mutating func `refuses only isolated pods while the kernel refuses the table`() {
+  @Test mutating func `only isolated pods are rejected while the kernel rejects the table`() {
     _ = step(.start(tables: []), list(denyAll))
     #expect(attach("x", at: [addresses[0]]) == ["IPv4 synchronize"])
     _ = step(.done([.v4: .failed("no")]))
@@ -64,8 +64,7 @@ import Testing
     #expect(step(.done([.v4: .mayHaveDrifted])) == ["IPv4 synchronize"])
   }
 
-  @Test mutating func `without the store keeps an earlier table, and starts no new pod behind it`()
-  {
+  @Test mutating func `without the store, an existing table is kept and new pods are rejected`() {
     _ = step(.addressesChanged(uid: "x", addresses), .start(tables: [.v4]))
     #expect(attach("x", at: addresses) == ["admit x"])
     #expect(attach("y", at: [addresses[0].advanced(by: 1)]) == [])
@@ -73,14 +72,16 @@ import Testing
     #expect(step(list()) == ["IPv4 remove"])
   }
 
-  @Test mutating func `forgets a policy that a later list lacks`() {
+  @Test mutating func `a policy that is missing from a relist is removed`() {
     _ = step(.start(tables: []), list(denyAll))
     _ = attach("x", at: [addresses[0]])
     _ = step(.done([.v4: .current]), .store(.delivered(StoreWatchID(2), .compacted(oldest: 8))))
     #expect(step(list()) == ["IPv4 remove"])
   }
 
-  @Test mutating func `after a reboot without the store isolates pods by the disk cache`() throws {
+  @Test mutating func `after a reboot without the store, pods are isolated using the disk cache`()
+    throws
+  {
     let peer = KeyValue(key: "/network/policy/pods/x/peer", value: #"{"addresses":["10.0.9.9"]}"#)
     _ = step(.start(tables: []), list(denyAll, peer))
     let saved = try #require(cache)
@@ -93,7 +94,7 @@ import Testing
     #expect(step(list()) == ["IPv4 remove"] && cache == nil)
   }
 
-  @Test mutating func `starts no pod with a corrupt disk cache`() throws {
+  @Test mutating func `no pod starts if the disk cache is corrupt`() throws {
     _ = step(.start(tables: []), list(denyAll))
     let saved = try #require(cache)
     core = PolicyCore(nameServers: [], entropy: 1)

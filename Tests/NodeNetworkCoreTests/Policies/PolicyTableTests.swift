@@ -7,9 +7,11 @@ import Testing
 
 @testable import NodeNetworkCore
 
-@Suite struct `A table of network policies` {
+@Suite struct `PolicyTable` {
   @Test(arguments: IPFamily.allCases)
-  func `agrees with the judge after every change, and leaves nothing behind`(family: IPFamily) {
+  func `the table matches the policy evaluator after every change and leaks no elements`(
+    family: IPFamily
+  ) {
     var outcomes: [Bool: Int] = [:]
     for seed in 1...10 as ClosedRange<UInt64> {
       var scenario = PolicyScenario(family, seed: seed)
@@ -24,7 +26,7 @@ import Testing
     #expect(outcomes[true, default: 0] > 500 && outcomes[false, default: 0] > 500)
   }
 
-  @Test func `keeps long names apart and within the kernel's limit`() {
+  @Test func `long policy names map to distinct names within the kernel's limit`() {
     let names = ["a", "b"].map { last in
       let name = String(repeating: "n", count: 252) + last
       let policy = NetworkPolicy(namespace: String(name.prefix(63)), name: name, spec: [:])
@@ -33,7 +35,7 @@ import Testing
     #expect(names[0] != names[1] && names[0].count < 256)
   }
 
-  @Test func `keeps policies apart whose long names have the same checksum`() {
+  @Test func `policies whose long names have the same checksum get distinct names`() {
     var table = PolicyTable(family: .v4)
     let names = ["vrsvxkqp", "edknxurb"].map { String(repeating: "p", count: 120) + $0 }
     #expect(PolicyRules.shortName(names[0]) == PolicyRules.shortName(names[1]))
@@ -49,7 +51,7 @@ import Testing
     #expect(Set(table.layout.sets.map(\.name)).count { $0.hasPrefix("np/x/") } == 4)
   }
 
-  @Test func `a part that cannot be read allows nothing`() {
+  @Test func `an invalid part of a policy allows nothing`() {
     let rule: JSONValue = [
       "from": [["ipBlock": ["cidr": "10.0.0.0/8", "except": ["::/9"]]], [:]],
       "ports": [["port": 90, "endPort": 80], ["port": 70000], ["protocol": "ICMP"]],

@@ -3,7 +3,7 @@ import Netlink
 import NodeNetworkCore
 import Testing
 
-@Suite struct `The plan for IPVS` {
+@Suite struct `IPVSPlan` {
   private static let network = NodeNetwork(
     nodeAddress: IPAddress(.v4, bits: 0xC000_0201),
     clusterRange: IPRange(IPAddress(.v4, bits: 0x0AF4_0000), prefixLength: 16),
@@ -87,7 +87,9 @@ import Testing
   }
 
   @Test(arguments: UInt64(1)...10)
-  func `changes, drift and restarts lead to the table by differences alone`(seed: UInt64) throws {
+  func `changes, drift and restarts converge on the table by writing only differences`(seed: UInt64)
+    throws
+  {
     var random = PRNG(seed: seed)
     var (plan, kernel) = (IPVSPlan(Self.network, scheduler: .rr), Kernel())
     var table: [Frontend: VirtualService] = [:]
@@ -126,7 +128,7 @@ import Testing
     #expect(kernel.services == [foreign])
   }
 
-  @Test func `an endpoint drains behind its successor, for fifteen minutes at most`() {
+  @Test func `a replaced endpoint drains for at most fifteen minutes`() {
     let (frontend, old, new) = (Self.frontends[0], Self.pods[0], Self.pods[1])
     let key = IPVSService.Key(frontend.endpoint, .tcp)
     let rows = [old, new].map { VirtualService(.clusterIP, backends: [$0]) }
@@ -143,7 +145,7 @@ import Testing
     #expect(plan.finishDrains(busy, now: end) == [.deleteDestination(key, old)])
   }
 
-  @Test func `a reused port is scheduled anew only where that loses no packet`() {
+  @Test func `conn_reuse_mode is enabled only on kernels where it drops no packets`() {
     let modes = ["4.19.0-27-amd64", "5.8.18", "5.9-rc1", "5.15.0-91-generic", "6.1.0\n"].map {
       IPVSSetting.all(forKernel: $0).first { $0.name == "conn_reuse_mode" }?.value
     }

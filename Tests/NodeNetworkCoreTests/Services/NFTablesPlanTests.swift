@@ -4,7 +4,7 @@ import NodeNetworkCore
 import Testing
 
 /// `Tests/EndToEnd/network/ruleset.py` tests the rules themselves with `nft` and the kernel.
-@Suite struct `The plan for nftables` {
+@Suite struct `NFTablesPlan` {
   /// A model of a table that rejects the changes that the kernel rejects.
   private struct Table: Equatable {
     var sets: [String: [NFTTuple: NFTTuple]] = [:]
@@ -67,7 +67,7 @@ import Testing
   }
 
   @Test(arguments: ProxyMode.allCases)
-  func `increments leave what a fresh plan makes`(mode: ProxyMode) throws {
+  func `incremental changes produce the same table as a new plan`(mode: ProxyMode) throws {
     for seed in 0..<UInt64(20) {
       var random = PRNG(seed: seed)
       var rows: [Frontend: VirtualService] = [:]
@@ -85,7 +85,7 @@ import Testing
     }
   }
 
-  @Test func `neither the rules nor a change grow with the services`() {
+  @Test func `the rule count and the cost of a change do not grow with the Service count`() {
     func service(_ number: Int) -> VirtualService {
       VirtualService(.clusterIP, backends: (0...number % 3).map(backend))
     }

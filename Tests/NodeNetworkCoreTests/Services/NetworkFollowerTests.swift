@@ -5,7 +5,7 @@ import NodeNetworkCore
 import Objects
 import Testing
 
-@Suite struct `A follower of the network` {
+@Suite struct `NetworkFollower` {
   private var follower = NetworkFollower(entropy: 1)
   private var now = Instant(nanoseconds: 0)
 
@@ -39,7 +39,7 @@ import Testing
     return batch(after: .delivered(StoreWatchID(2), .events(revision: value.modRevision, [event])))
   }
 
-  @Test mutating func `turns a second list into the changes that it means`() {
+  @Test mutating func `a relist is delivered as the equivalent changes`() {
     let first = [node("kept", "a"), node("moved", "a")]
     #expect(list(first.map { stored($0) }, at: 5) == NetworkBatch(first, revision: 5))
     #expect(watch(stored(node("brief", "a"), at: 6))?.changes == [node("brief", "a")])
@@ -49,7 +49,7 @@ import Testing
     #expect(changes == [.node("brief", nil), node("moved", "b"), node("new", "a")])
   }
 
-  @Test mutating func `asks for an acknowledgement only where a drain stands`() {
+  @Test mutating func `an acknowledgement is requested only while a drain key exists`() {
     func drain(at revision: Int64) -> KeyValue {
       KeyValue(key: "/network/drains/1", modRevision: revision)
     }
@@ -58,7 +58,7 @@ import Testing
     #expect(watch(drain(at: 7)) == NetworkBatch([], revision: 7, wantsAcknowledgement: true))
   }
 
-  @Test mutating func `goes on after a failed list and after an unreadable record`() {
+  @Test mutating func `the follower continues after a failed list and after an invalid record`() {
     guard case .wake(let due) = step(.store(.completed(StoreCallID(1), .unknown))).last else {
       Issue.record("it does not plan another list")
       return

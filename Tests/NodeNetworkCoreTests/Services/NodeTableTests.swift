@@ -4,7 +4,7 @@ import NodeNetworkCore
 import Testing
 
 /// Expected behaviour: kubernetes.io/docs/reference/networking/virtual-ips.
-@Suite struct `The flat table of a node` {
+@Suite struct `NodeTable` {
   private let network = NodeTableModel.network
 
   /// Returns the rows of n1 in zone east as `frontend backend...`, with `0.1` for 10.244.0.1:8080.
@@ -42,7 +42,7 @@ import Testing
       + zip(1..., endpoints).map { "- {addresses: [10.244.\(number).\($0)], \($1)}\n" }.joined()
   }
 
-  @Test func `readiness, policies and distribution choose the backends`() throws {
+  @Test func `readiness, traffic policies and traffic distribution select the backends`() throws {
     let here = "nodeName: n1, zone: east"
     let near = "nodeName: n2, zone: east"
     let far = "nodeName: n3, zone: west"
@@ -73,7 +73,7 @@ import Testing
     }
   }
 
-  @Test func `a named port has its own number in each slice`() throws {
+  @Test func `a named port can have a different number in each slice`() throws {
     let found = try rows(
       service(ports: "{name: a, port: 80}, {name: b, port: 80, protocol: SCTP}"),
       slice(1, ports: "{name: a, port: 1}, {name: b, port: 2, protocol: SCTP}"),
@@ -81,7 +81,8 @@ import Testing
     #expect(found == ["10.96.0.5:80/SCTP 1.1:2", "10.96.0.5:80/TCP 1.1:1 2.1:3"])
   }
 
-  @Test func `a node port outranks an external address, and an older Service a newer`() throws {
+  @Test func `a node port wins over an external IP, and an older Service over a newer one`() throws
+  {
     let external = "externalIPs: [192.0.2.1, 192.0.2.9]"
     func createdIn(_ year: Int) -> String { "creationTimestamp: '\(year)-01-01T00:00:00Z'" }
     let found = try rows(
@@ -92,7 +93,7 @@ import Testing
     #expect(found.dropFirst(3) == ["192.0.2.1:30080/TCP 3.1", "192.0.2.9:30080/TCP 2.1"])
   }
 
-  @Test func `some Services and addresses get no row`() throws {
+  @Test func `excluded Services and addresses get no row`() throws {
     let dns = service(at: "10.96.0.10", ports: "{port: 53}")
     let balanced = "\nstatus: {loadBalancer: {ingress: [{ip: 192.0.2.9}]}}"
     let restricted = "type: LoadBalancer, loadBalancerSourceRanges: [192.0.2.0/24]"
@@ -111,7 +112,7 @@ import Testing
     for (found, expected) in cases { #expect(found == expected) }
   }
 
-  @Test func `each family's frontends lead to endpoints of that family alone`() throws {
+  @Test func `a frontend forwards only to endpoints of its own IP family`() throws {
     let second = try NodeNetwork(
       nodeAddress: #require(IPAddress("fd00::1")), clusterRange: #require(IPRange("fd01::/56")),
       serviceRange: #require(IPRange("fd02::/112")))
@@ -131,7 +132,8 @@ import Testing
     #expect(table.rows.map { "\($0) \($1.backends)" }.sorted() == expected)
   }
 
-  @Test func `its changes add up to the table that a model makes from scratch`() throws {
+  @Test func `incremental changes produce the same table as a model computed from scratch`() throws
+  {
     for seed in 1...30 as ClosedRange<UInt64> {
       var model = NodeTableModel(seed: seed)
       var table = NodeTable(node: "n1", networks: [network])

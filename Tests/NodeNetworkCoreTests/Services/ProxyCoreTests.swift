@@ -5,7 +5,7 @@ import NodeNetworkCore
 import Objects
 import Testing
 
-@Suite struct `A proxy's core` {
+@Suite struct `ProxyCore` {
   private var core: ProxyCore
   private var now = Instant(nanoseconds: 0)
 
@@ -83,7 +83,8 @@ import Testing
     return step(done)
   }
 
-  @Test mutating func `touches neither kernel nor store before it has a whole list`() {
+  @Test mutating func `the proxy writes to neither the kernel nor the store before the first list`()
+  {
     let idle = step(.hostAddresses([Self.address("192.0.2.1")]), .tick, after: .seconds(60))
     #expect(idle.update == nil && idle.call == nil && idle.delay == nil)
     let first = step(batch(2, at: 7))
@@ -96,7 +97,9 @@ import Testing
     #expect(core.notReadyReason == nil && core.report.repairs == 0)
   }
 
-  @Test mutating func `writes cached records, but reports nothing before the store responds`() {
+  @Test
+  mutating func `cached records are written, but no status is reported before the store responds`()
+  {
     guard case .batch(let records) = batch(2, at: 0) else { return }
     #expect(step(.cached(records)).update?.services == .synchronize([frontend: row(2)]))
     let afterWrite = step(done)
@@ -107,7 +110,7 @@ import Testing
     #expect(listed.call != nil && step(done).appliedRevision == 7)
   }
 
-  @Test mutating func `writes a change at once, and merges those that come meanwhile`() {
+  @Test mutating func `a change is written immediately, and changes during a write are merged`() {
     start()
     let grown = step(batch(2, 3, at: 2)).update
     #expect(grown?.services == .apply([TableChange(frontend, old: row(2), new: row(2, 3))]))
@@ -122,7 +125,7 @@ import Testing
     #expect(core.report.acknowledged == 4)
   }
 
-  @Test mutating func `acknowledges a drain only once the ingress has followed too`() {
+  @Test mutating func `a drain is acknowledged only after the ingress has also applied it`() {
     start()
     step(.ingressApplied(revision: 1))
     step(batch(3, at: 2, drains: true))
@@ -132,7 +135,9 @@ import Testing
     #expect(core.report.acknowledged == 2)
   }
 
-  @Test mutating func `retries with growing pauses, and acknowledges only after a success`() throws
+  @Test
+  mutating func `a failed write is retried with backoff, and acknowledged only after success`()
+    throws
   {
     start()
     step(batch(3, at: 2, drains: true))
@@ -150,7 +155,8 @@ import Testing
     #expect(core.report.failure == nil && core.report.acknowledged == 3)
   }
 
-  @Test mutating func `looks for drift behind the changes, and comes back for drains`() {
+  @Test
+  mutating func `the drift check runs after pending changes, and the proxy wakes up for drains`() {
     #expect(start().delay == .seconds(10))
     step(batch(3, at: 2), after: .seconds(10))
     #expect(step(done).update?.services == .check([frontend: row(3)]))
@@ -163,7 +169,9 @@ import Testing
     #expect(step(done).delay == .seconds(9))
   }
 
-  @Test mutating func `finds the stale flows of an earlier proxy, and spares all others`() throws {
+  @Test mutating func `stale flows of a previous proxy are detected, and other flows are kept`()
+    throws
+  {
     let stale = try #require(step(batch(2, at: 1)).update?.staleFlows)
     let nameServer = Self.endpoint("10.96.0.10", 53)
     let flows: [(String, IPEndpoint, IPEndpoint, Bool)] = [
@@ -181,7 +189,9 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  mutating func `withdraws its report, and ends with or without an answer`(responds: Bool) throws {
+  mutating func `stopping deletes the report, and finishes with or without a store response`(
+    responds: Bool
+  ) throws {
     let grant = try #require(start().call)
     let granted = step(.store(.completed(grant.id, .leaseGrant(LeaseGrantResponse(id: 9)))))
     let write = try #require(granted.call)

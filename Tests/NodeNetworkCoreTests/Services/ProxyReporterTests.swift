@@ -4,7 +4,7 @@ import NetworkModel
 import NodeNetworkCore
 import Testing
 
-@Suite struct `A proxy's reporter` {
+@Suite struct `LeasedReporter` {
   private var reporter = LeasedReporter(ProxyReport(mode: "ipvs"), at: ProxyReport.key("n1"))
   private var now = Instant(nanoseconds: 0)
   private var random = PRNG(seed: 1)
@@ -34,7 +34,9 @@ import Testing
     return .txn(TxnRequest(success: [RequestOp(request: .put(put))]))
   }
 
-  @Test mutating func `only renews while nothing changes, and comes back from a lost lease`() throws
+  @Test
+  mutating func `the reporter only renews an unchanged report, and recovers from a lost lease`()
+    throws
   {
     for seconds: Int64 in [10, 10, 0] {
       now = try #require(reporter.nextDue)
@@ -45,7 +47,7 @@ import Testing
     #expect(reporter.revokeCall == .leaseRevoke(id: 8))
   }
 
-  @Test mutating func `gathers the changes that come during a write`() {
+  @Test mutating func `changes that occur during a write are batched into one write`() {
     reporter.report.acknowledge(20)
     expect(write(under: 7))
     for revision: Int64 in [21, 22] { reporter.report.acknowledge(revision) }
@@ -54,7 +56,7 @@ import Testing
     expect(nil)
   }
 
-  @Test mutating func `overwrites, after a pause, a write whose fate is unknown`() throws {
+  @Test mutating func `a write with an unknown outcome is repeated after a delay`() throws {
     reporter.report.failure = "no memory"
     expect(write(under: 7), response: .unknown)
     reporter.report.failure = nil

@@ -3,7 +3,7 @@ import NetworkModel
 import NodeNetworkCore
 import Testing
 
-@Suite struct `A node's routes` {
+@Suite struct `RoutePlan` {
   private let network = NodeNetwork(
     nodeAddress: IPAddress(.v4, bits: 0xC000_0201),
     clusterRange: IPRange(IPAddress(.v4, bits: 0x0AF4_0000), prefixLength: 16),
@@ -25,7 +25,7 @@ import Testing
     return RoutePlan(network, mode: .ipvs, nodes: records, host: host)
   }
 
-  @Test func `a newcomer is routed or refused, and the others stay as they are`() {
+  @Test func `a new node is routed or rejected without affecting the other nodes`() {
     let table: [(node: String, additions: Int, problem: String?)] = [
       ("192.0.2.3 10.244.3.0/24", 1, nil), ("192.0.2.3 none", 0, nil),
       ("192.0.2.1 10.244.3.0/24", 0, nil), ("127.0.0.1 10.244.3.0/24", 0, nil),
@@ -45,7 +45,7 @@ import Testing
     }
   }
 
-  @Test func `a far end of the tunnel stays while any node lives there`() {
+  @Test func `a tunnel endpoint is kept while any node uses its address`() {
     var nodes = pair
     nodes["n3"] = "192.0.2.2 10.244.3.0/24"
     let next = plan(pair, after: plan(nodes, tunnel: 9), tunnel: 9)
@@ -53,7 +53,7 @@ import Testing
     #expect(next.additions.isEmpty)
   }
 
-  @Test func `ranges may overlap neither each other nor a network of the host`() {
+  @Test func `ranges must not overlap each other or a network of the host`() {
     let table: [(nodes: String, host: String, objection: String?)] = [
       ("10.243.0.0/24", "192.0.2.0/24", nil),
       ("10.244.9.0/24", "", "the pod range 10.244.0.0/16 overlaps the node range 10.244.9.0/24"),

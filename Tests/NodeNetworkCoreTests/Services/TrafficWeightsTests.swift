@@ -3,7 +3,7 @@ import NetworkModel
 import NodeNetworkCore
 import Testing
 
-@Suite struct `The weights of a Service` {
+@Suite struct `TrafficWeights` {
   /// Returns the percentage that each group gets, given its number of endpoints.
   private func shares(_ text: String, _ counts: [String?: Int]) throws -> [String?: Double] {
     var last: UInt128 = 0
@@ -17,7 +17,7 @@ import Testing
     return groups.mapValues { Double(100 * $0.compactMap { weights[$0] }.reduce(0, +)) / total }
   }
 
-  @Test func `whole percentages are exact, however many pods there are`() throws {
+  @Test func `integer percentages are exact, regardless of the number of pods`() throws {
     var random = PRNG(seed: 1)
     for weight in 0...100 {
       let counts: [String?: Int] = ["a": 1 + random.below(300), "b": 1 + random.below(10)]
@@ -26,19 +26,19 @@ import Testing
     }
   }
 
-  @Test func `no connection is refused while any group has an endpoint`() throws {
+  @Test func `no connection is rejected while any group has an endpoint`() throws {
     #expect(try shares("track: a=95, b=5, c=0", ["b": 1, "c": 1]) == ["b": 100, "c": 0])
     #expect(try shares("track: a=100, b=0", ["b": 2]) == ["b": 100])
     #expect(try shares("track: a=100", [:]).isEmpty)
   }
 
-  @Test func `pods of no listed group keep the share of their number`() throws {
+  @Test func `pods in no listed group get a share proportional to their count`() throws {
     let found = try shares("track: a=4, b=1, c=0", ["a": 1, "b": 1, "c": 9, "d": 1, nil: 1])
     #expect(found == ["a": 40, "b": 10, "c": 0, "d": 25, nil: 25])
   }
 
   @Test(arguments: ["", "a=1", "l:", "l: ,", "l: a", "l: a=101", "l: a=-1", "l: a=1, a=2", ": a=1"])
-  func `an annotation with a mistake is none`(text: String) {
+  func `an invalid annotation is rejected`(text: String) {
     #expect(TrafficWeights(text) == nil)
   }
 }

@@ -99,7 +99,7 @@ struct AppliedObject {
     }
   }
 
-  @Test func `a new object's applier owns what it named`() throws {
+  @Test func `the applier of a new object owns the fields that it specified`() throws {
     var object = AppliedObject(.configMap)
     try object.apply(configMap(["a": "1"]))
     #expect(object.entries.count == 1)
@@ -110,7 +110,7 @@ struct AppliedObject {
     #expect(object.fields(of: "applier") == #"{"f:data":{"f:a":{}}}"#)
   }
 
-  @Test func `what the manifest no longer has goes`() throws {
+  @Test func `a field that is removed from the manifest is deleted`() throws {
     var object = AppliedObject(.configMap)
     try object.apply(configMap(["a": "1", "b": "2"]))
     try object.apply(configMap(["b": "2"]))
@@ -120,7 +120,7 @@ struct AppliedObject {
 
   /// As in kubectl's client-side apply: a selector for a label with an empty value differs from an
   /// empty selector.
-  @Test func `a null in a map is the zero of its type`() throws {
+  @Test func `a null in a map becomes the zero value of its type`() throws {
     var object = AppliedObject(.configMap)
     for _ in 0..<2 {
       try object.apply(configMap(["a": nil, "b": "1"]))
@@ -128,7 +128,7 @@ struct AppliedObject {
     }
   }
 
-  @Test func `what another one has too stays`() throws {
+  @Test func `a field that another manager also owns is not deleted`() throws {
     var object = AppliedObject(.configMap)
     try object.apply(configMap(["a": "1", "b": "2"]))
     try object.apply(configMap(["a": "1"]), by: "other")
@@ -140,7 +140,7 @@ struct AppliedObject {
   }
 
   // validation.md, section Media types, patches, query options
-  @Test func `another value is a conflict`() throws {
+  @Test func `applying a different value to another manager's field is a conflict`() throws {
     var object = AppliedObject(.configMap)
     try object.apply(configMap(["a": "1"]), by: "m1")
     let failure = applyFailure { try object.apply(configMap(["a": "2"]), by: "m2") }
@@ -157,7 +157,7 @@ struct AppliedObject {
     #expect(object.fields(of: "m1") == nil)
   }
 
-  @Test func `several conflicts are told by manager`() throws {
+  @Test func `multiple conflicts are reported by manager`() throws {
     var object = AppliedObject(.configMap)
     try object.apply(configMap(["a": "1", "b": "1"]), by: "m1")
     try object.update(by: "editor") { $0.edit("data") { $0["c"] = "1" } }
@@ -175,7 +175,7 @@ struct AppliedObject {
   }
 
   // kubectl-wire.md, section 9
-  @Test func `a scaled deployment's replicas conflict`() throws {
+  @Test func `applying replicas to a scaled Deployment is a conflict`() throws {
     var object = AppliedObject(.deployment)
     let deployment = try Self.deployment(replicas: 1)
     try object.apply(deployment, by: "kubectl")
@@ -204,7 +204,7 @@ struct AppliedObject {
       """)
   }
 
-  @Test func `keys and their defaults tell elements apart`() throws {
+  @Test func `list elements are identified by their keys, including defaults`() throws {
     var object = AppliedObject(.deployment)
     try object.apply(try Self.deployment(replicas: nil))
     #expect(
@@ -221,7 +221,7 @@ struct AppliedObject {
     #expect(container?["terminationMessagePath"] == "/dev/termination-log")
   }
 
-  @Test func `a field left to another one keeps its value`() throws {
+  @Test func `a field that is released to another manager keeps its value`() throws {
     var object = AppliedObject(.deployment)
     try object.apply(try Self.deployment(replicas: 3))
     try object.update(by: "autoscaler", subresource: "scale") {
@@ -232,14 +232,14 @@ struct AppliedObject {
     #expect(object.fields(of: "applier")?.contains("replicas") == false)
   }
 
-  @Test func `a field left to nobody gets its default`() throws {
+  @Test func `a field that no manager owns is reset to its default`() throws {
     var object = AppliedObject(.deployment)
     try object.apply(try Self.deployment(replicas: 3))
     try object.apply(try Self.deployment(replicas: nil))
     #expect(object.json["spec"]?["replicas"] == 1)
   }
 
-  @Test func `elements of others stay, in their places`() throws {
+  @Test func `list elements of other managers keep their positions`() throws {
     var object = AppliedObject(.deployment)
     let base = try Self.deployment(replicas: 1)
     try object.apply(
@@ -258,7 +258,7 @@ struct AppliedObject {
     #expect(containers.map { $0["name"]?.string ?? "" } == ["b", "side", "z"])
   }
 
-  @Test func `what changes nothing is not written`() throws {
+  @Test func `an apply that changes nothing is not written`() throws {
     var object = AppliedObject(.configMap)
     try object.apply(configMap(["a": "1"]))
     let before = object.stored
@@ -270,7 +270,7 @@ struct AppliedObject {
     #expect(object.stored?.modRevision != before?.modRevision)
   }
 
-  @Test func `an object without an account has one before the first apply`() throws {
+  @Test func `the first apply adds managedFields to an object that has none`() throws {
     var object = AppliedObject(.configMap)
     try object.create(configMap(["a": "1", "b": "1"]), by: nil)
     try object.update { $0.edit("data") { $0["c"] = "1" } }
@@ -286,7 +286,7 @@ struct AppliedObject {
     #expect(object.json["data"] == ["a": "1", "b": "1", "c": "1"])
   }
 
-  @Test func `kubectl takes over what it wrote by client-side apply`() throws {
+  @Test func `kubectl takes over the fields that it wrote by client-side apply`() throws {
     var object = AppliedObject(.configMap)
     let manifest = configMap(["a": "1"])
     try object.create(
@@ -307,7 +307,7 @@ struct AppliedObject {
           """)
   }
 
-  @Test func `what somebody changed since client-side apply is a conflict`() throws {
+  @Test func `a field that was changed after client-side apply is a conflict`() throws {
     var object = AppliedObject(.configMap)
     let manifest = configMap(["a": "1"])
     try object.create(
@@ -321,7 +321,7 @@ struct AppliedObject {
         == #"Apply failed with 1 conflict: conflict with "editor" using v1: .data.a"#)
   }
 
-  @Test func `the status is only applied by itself`() throws {
+  @Test func `status is applied only through its subresource`() throws {
     var object = AppliedObject(.deployment)
     let base = try Self.deployment(replicas: 1)
     try object.apply(base.with("status", ["replicas": 7]))
@@ -350,13 +350,13 @@ struct AppliedObject {
         + "field not declared in schema"
     ),
   ])
-  func `a configuration that does not fit is refused`(_ text: String, _ message: String) throws {
+  func `an invalid apply configuration is rejected`(_ text: String, _ message: String) throws {
     var object = AppliedObject(.configMap)
     let configuration = try JSONValue(text)
     #expect(applyFailure { try object.apply(configuration) }?.message == message)
   }
 
-  @Test func `an element that comes twice is refused`() throws {
+  @Test func `a duplicate list element is rejected`() throws {
     var object = AppliedObject(.deployment)
     let twice = try parsed(
       """
@@ -371,8 +371,8 @@ struct AppliedObject {
   }
 }
 
-@Suite struct `Updates that are kept account of` {
-  @Test func `a writer gets what it changes, from whoever had it`() throws {
+@Suite struct `Field ownership of updates` {
+  @Test func `an updater takes ownership of the fields that it changes`() throws {
     var object = AppliedObject(.configMap)
     try object.create(
       ["metadata": ["name": "m", "namespace": "default"], "data": ["a": "1", "b": "1"]], by: "one")
@@ -388,7 +388,7 @@ struct AppliedObject {
 
   // Matches what kube-apiserver 1.33 records for `kubectl create deployment`, as shown in public
   // bug reports.
-  @Test func `a new deployment belongs to who made it, defaults and all`() throws {
+  @Test func `the creator of a Deployment owns its fields, including defaults`() throws {
     var object = AppliedObject(.deployment)
     try object.create(
       try parsed(
@@ -411,7 +411,7 @@ struct AppliedObject {
         """)
   }
 
-  @Test func `the status belongs to who writes it through its subresource`() throws {
+  @Test func `status is owned by the manager that writes the status subresource`() throws {
     var object = AppliedObject(.deployment)
     try object.create(
       try parsed(
@@ -431,7 +431,7 @@ struct AppliedObject {
         == #"{"f:status":{"f:observedGeneration":{},"f:replicas":{}}}"#)
   }
 
-  @Test func `a cleared account stays clear`() throws {
+  @Test func `cleared managedFields stay empty`() throws {
     var object = AppliedObject(.configMap)
     try object.create(
       ["metadata": ["name": "m", "namespace": "default"], "data": ["a": "1"]], by: "one")
@@ -447,7 +447,7 @@ struct AppliedObject {
     #"[{"operation":"Apply","apiVersion":"v1","fieldsType":"FieldsV2"}]"#,
     #"[{"operation":"Apply","apiVersion":"v1","fieldsType":"FieldsV1","fieldsV1":{"f:a":1}}]"#,
   ])
-  func `a list that is none leaves the account alone`(_ text: String) throws {
+  func `an empty or invalid managedFields list leaves ownership unchanged`(_ text: String) throws {
     var object = AppliedObject(.configMap)
     try object.create(
       ["metadata": ["name": "m", "namespace": "default"], "data": ["a": "1"]], by: "one")
@@ -463,7 +463,7 @@ struct AppliedObject {
     #expect(!before.isEmpty)
   }
 
-  @Test func `a client may write the list itself`() throws {
+  @Test func `a client can write managedFields directly`() throws {
     var object = AppliedObject(.configMap)
     try object.create(
       ["metadata": ["name": "m", "namespace": "default"], "data": ["a": "1"]],
@@ -488,7 +488,7 @@ struct AppliedObject {
     #expect(object.json["data"] == ["b": "1"])
   }
 
-  @Test func `the oldest of too many updates become one`() throws {
+  @Test func `the oldest update entries are merged when there are too many`() throws {
     var object = AppliedObject(.configMap)
     try object.create(
       ["metadata": ["name": "m", "namespace": "default"], "data": ["k": "1"]], by: "m00")

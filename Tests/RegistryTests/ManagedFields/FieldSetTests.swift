@@ -4,12 +4,12 @@ import Testing
 
 @testable import Schemas
 
-@Suite struct `A set of fields` {
+@Suite struct `FieldSet operations` {
   private func set(_ text: String) throws -> FieldSet {
     try FieldSet(try JSONValue(text).members)
   }
 
-  @Test func `reads what Kubernetes writes and writes it again`() throws {
+  @Test func `a field set round-trips through Kubernetes' format`() throws {
     // kubectl's output for an applied Deployment (kubernetes.io, Server-Side Apply).
     let text = """
       {"f:metadata":{"f:labels":{".":{},"f:app":{}},"f:ownerReferences":{".":{},\
@@ -24,12 +24,12 @@ import Testing
         #".spec.template.spec.containers[name="web"].ports[containerPort=80,protocol="TCP"]"#))
   }
 
-  @Test func `has elements of sets and places`() throws {
+  @Test func `a field set supports value and index path elements`() throws {
     let fields = try set(#"{"f:a":{"i:10":{},"v:\"x\"":{},"i:9":{}}}"#)
     #expect(fields.paths.map(FieldSet.text(of:)) == [#".a[="x"]"#, ".a[9]", ".a[10]"])
   }
 
-  @Test func `passes over what a later version may know`() throws {
+  @Test func `unknown path element types are ignored`() throws {
     #expect(try set(#"{"z:what":{},"f:a":{}}"#) == (try set(#"{"f:a":{}}"#)))
   }
 
@@ -37,18 +37,18 @@ import Testing
     #"{"f:a":1}"#, #"{"k:{":{}}"#, #"{"k:[]":{}}"#, #"{"v:":{}}"#, #"{"i:x":{}}"#,
     #"{"f:a":{"f:b":[]}}"#,
   ])
-  func `refuses what is none`(_ text: String) throws {
+  func `a malformed field set is rejected`(_ text: String) throws {
     #expect(throws: FieldSetError.self) { try set(text) }
   }
 
-  @Test func `is one whatever the order of its text`() throws {
+  @Test func `equality does not depend on the order of keys`() throws {
     let one = try set(#"{"f:b":{},"f:a":{"f:z":{},".":{}}}"#)
     let other = try set(#"{"f:a":{".":{},"f:z":{}},"f:b":{}}"#)
     #expect(one == other)
     #expect(JSONValue.object(one.json).text() == #"{"f:a":{".":{},"f:z":{}},"f:b":{}}"#)
   }
 
-  @Test func `subtracts exactly what it is told`() throws {
+  @Test func `subtracting removes only the given paths, not their children`() throws {
     let all = try set(#"{"f:a":{".":{},"f:b":{},"f:c":{}}}"#)
     #expect(try all.subtracting(set(#"{"f:a":{}}"#)) == set(#"{"f:a":{"f:b":{},"f:c":{}}}"#))
     #expect(try all.removing(set(#"{"f:a":{}}"#)).isEmpty)
@@ -58,7 +58,7 @@ import Testing
   }
 
   /// Sets of paths serve as a simple reference implementation.
-  @Test func `agrees with plain sets of paths`() {
+  @Test func `set operations agree with plain sets of paths`() {
     for seed in UInt64(1)...200 {
       var random = PRNG(seed: seed)
       let one = Self.random(&random)

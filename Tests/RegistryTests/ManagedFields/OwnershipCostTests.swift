@@ -38,7 +38,7 @@ import Testing
     return json.object ?? JSONObject()
   }
 
-  @Test func `is linear in the length of maps, sets and keyed lists`() throws {
+  @Test func `apply time is linear in the length of maps, sets and keyed lists`() throws {
     let manager = FieldManager(name: "m", operation: .apply, apiVersion: "v1")
     let ratio = try growth { names in
       var live: JSONObject?
@@ -51,7 +51,7 @@ import Testing
     #expect(ratio <= 15)
   }
 
-  @Test func `is linear in the number of managers that a client lists`() throws {
+  @Test func `update time is linear in the number of managers that a client lists`() throws {
     let manager = FieldManager(name: "m", operation: .update, apiVersion: "v1")
     let ratio = try growth { names in
       let entries = names.map { name -> JSONValue in

@@ -44,9 +44,9 @@ private struct OwnershipModel {
   }
 }
 
-@Suite struct `Appliers and updaters against the documentation` {
+@Suite struct `Field ownership compared with a reference model` {
   @Test(arguments: UInt64(0)..<200)
-  func `own what they should`(seed: UInt64) throws {
+  func `ownership matches the model after random applies and updates`(seed: UInt64) throws {
     var random = PRNG(seed: seed)
     var object = AppliedObject(.configMap)
     var model = OwnershipModel()

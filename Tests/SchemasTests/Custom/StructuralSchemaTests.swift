@@ -21,7 +21,9 @@ func yaml(_ text: String) throws -> JSONObject {
     return errors.map(\.description) + warnings.map { "warning: \($0)" }
   }
 
-  @Test func `refuses a value that is too expensive to validate, unless it is unchanged`() throws {
+  @Test func `a value that is too expensive to validate is rejected, unless it is unchanged`()
+    throws
+  {
     let branches = Array(repeating: "{minLength: 1}", count: 1000).joined(separator: ",")
     let schema = try schema("{s: {type: string, allOf: [\(branches)]}, i: {type: integer}}")
     let long = String(repeating: "x", count: 100_000)
@@ -30,14 +32,14 @@ func yaml(_ text: String) throws -> JSONObject {
     #expect(try check(schema, "{s: \(long), i: 1}", replacing: "{s: \(long)}").isEmpty)
   }
 
-  @Test func `keeps numbers, and takes a null default for none`() throws {
+  @Test func `numbers are preserved, and a null default is ignored`() throws {
     let schema = try schema("{i: {type: integer}, f: {type: number}, d: {default: null}}")
     let object = try yaml("{i: 1, f: 1.5}")
     #expect(schema.defaulted(try schema.pruned(object).object) == object)
   }
 
   /// The Gateway API defines its addresses this way, and kube-apiserver 1.33 names the format.
-  @Test func `tells what is wrong in the branch that the value comes nearest to`() throws {
+  @Test func `errors are reported for the branch that matches the value best`() throws {
     let schema = try schema(
       """
       {a: {type: object, properties: {type: {type: string}, value: {type: string}}, oneOf: [
@@ -49,7 +51,7 @@ func yaml(_ text: String) throws -> JSONObject {
   }
 
   // These cases are described in section 3 of Fixtures/registry/extensions.md.
-  @Test func `lets an update keep a wrong value, by key in maps and map lists`() throws {
+  @Test func `an update may keep an invalid value, matched by key in maps and map lists`() throws {
     let schema = try schema(
       """
       {s: &s {type: string, maxLength: 2}, l: {type: array, items: *s},
@@ -66,7 +68,7 @@ func yaml(_ text: String) throws -> JSONObject {
         == ["s", "l[0]", "m.b", "k[0].v"].map { "\($0): Too long: may not be more than 2 bytes" })
   }
 
-  @Test func `warns of a rule that an untouched part breaks`() throws {
+  @Test func `a rule that an unchanged part violates causes a warning`() throws {
     let schema = try schema(
       """
       {o: {type: object, properties: {a: {type: integer}, b: {type: integer}},
@@ -77,8 +79,7 @@ func yaml(_ text: String) throws -> JSONObject {
     #expect(try check(schema, "{o: {b: 1}}", replacing: "{o: {}}") == [text])
   }
 
-  @Test func `runs rules beside duplicates, and on the counterparts of a map list's items`() throws
-  {
+  @Test func `rules run despite duplicates, and match the old items of a map list by key`() throws {
     let schema = try schema(
       """
       {k: {type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [id],
@@ -95,7 +96,7 @@ func yaml(_ text: String) throws -> JSONObject {
         ])
   }
 
-  @Test func `joins sets as unions, and compares them without order`() throws {
+  @Test func `sets are concatenated as unions, and compared without order`() throws {
     let schema = try schema(
       """
       {s: {type: array, items: {type: integer}, x-kubernetes-list-type: set,
@@ -105,7 +106,7 @@ func yaml(_ text: String) throws -> JSONObject {
     #expect(try check(schema, "{s: [4, 2]}").count == 1)
   }
 
-  @Test func `stops its rules when the object's budget is spent`() throws {
+  @Test func `rules stop when the object's cost budget is exhausted`() throws {
     let schema = try schema(
       """
       {l: {type: array, items: {type: string,
@@ -120,7 +121,7 @@ func yaml(_ text: String) throws -> JSONObject {
       ])
   }
 
-  @Test func `looks only at the status for its subresource`() throws {
+  @Test func `the status subresource validates only the status`() throws {
     let schema = try schema(
       "{spec: {type: string}, status: {type: object, properties: {x: {type: string}}}}")
     let errors = schema.check(
@@ -129,7 +130,7 @@ func yaml(_ text: String) throws -> JSONObject {
     #expect(errors.map(\.path) == ["status.x"])
   }
 
-  @Test func `does not trap on a schema that was stored without a check`() throws {
+  @Test func `a schema that was stored without validation does not cause a crash`() throws {
     let schema = try schema(
       """
       {a: 1, b: {type: 7, items: [1], pattern: (, enum: x, required: [1]},
@@ -155,7 +156,7 @@ func yaml(_ text: String) throws -> JSONObject {
     ("byte", "YQ==", "YQ="), ("date", "2024-02-29", "2023-02-29"),
     ("duration", "3 weeks 2d", "3"), ("date-time", "2020-01-01T00:00:00.5+01:00", "2020-01-01"),
   ])
-  func `checks a format`(name: String, good: String, bad: String) throws {
+  func `string formats are validated`(name: String, good: String, bad: String) throws {
     let format = try #require(StringFormat(name: name))
     #expect(format.accepts(good) && !format.accepts(bad))
   }
@@ -178,15 +179,15 @@ func yaml(_ text: String) throws -> JSONObject {
     (".l[?(@.n >= 1.5)].n", "2"), (".l[?(@.n<1)].n", nil), (".l[?(@.n<=1)].n", "1"),
     (".l[?(@.on==true)].n", "3"), (".l[?(@.in)].n", "2"), (".l[?(@.in.deep=='x')].n", "2"),
   ])
-  func `selects its first value`(path: String, found: String?) throws {
+  func `a path selects its first matching value`(path: String, found: String?) throws {
     var budget = 1000
     #expect(try #require(JSONPath(path)).first(in: object, budget: &budget)?.text() == found)
   }
 
   @Test(arguments: [".a[", ".a[x]", ".a[::0]", ".a[?(@.b==)]", ".a['b]", ".a}"])
-  func `is refused`(path: String) { #expect(JSONPath(path) == nil) }
+  func `a malformed path is rejected`(path: String) { #expect(JSONPath(path) == nil) }
 
-  @Test func `gives up a search that would take exponential time`() throws {
+  @Test func `a search that would take exponential time is aborted`() throws {
     let deep = (0..<100).reduce(JSONValue.null) { inner, _ in ["a": inner] }
     let path = try #require(JSONPath(String(repeating: "..a", count: 20) + ".b"))
     var budget = 1_000_000

@@ -6,7 +6,8 @@ extension Conformance {
   /// `keelson up --merge-kubeconfig`, with a user's kubeconfig that upstream kubectl writes and
   /// reads.
   @Suite struct `A user's kubeconfig` {
-    @Test(.timeLimit(.minutes(5))) func `takes the cluster in and keeps what it has`() async throws
+    @Test(.timeLimit(.minutes(5))) func `merging adds the cluster and keeps the existing entries`()
+      async throws
     {
       let kubectl = try await KubectlVersion.newest().program
       let scratch = try ScratchDirectory()
@@ -59,7 +60,7 @@ extension Conformance {
     }
 
     @Test(.timeLimit(.minutes(2)))
-    func `that cannot be read is left alone, before anything starts`()
+    func `an invalid kubeconfig is left unchanged, and up fails before it starts anything`()
       async throws
     {
       let scratch = try ScratchDirectory()

@@ -7,7 +7,8 @@ extension Conformance {
   /// `keelson up` cluster. The expectations are the recorded behaviour of kube-apiserver and
   /// kubectl.
   @Suite struct `Stock kubectl` {
-    @Test(.timeLimit(.minutes(20))) func `drives the cluster as it drives Kubernetes`()
+    @Test(.timeLimit(.minutes(20)))
+    func `every kubectl script behaves as it does against Kubernetes`()
       async throws
     {
       let versions = try await KubectlVersion.versionsToTest()

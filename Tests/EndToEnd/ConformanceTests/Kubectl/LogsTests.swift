@@ -6,7 +6,7 @@ import Testing
 
 extension Conformance {
   /// `kubectl logs` with every option, against pods that are real processes.
-  @Suite struct `Logs by stock kubectl` {
+  @Suite struct `Logs with upstream kubectl` {
     private static let pods = """
       apiVersion: v1
       kind: Pod
@@ -66,7 +66,7 @@ extension Conformance {
       }
     }
 
-    @Test func `every option does what it does under Kubernetes`() async throws {
+    @Test func `every option of kubectl logs behaves as in Kubernetes`() async throws {
       try await withPods { shell, _ in
         let cases: [(options: String, output: String)] = [
           ("two -c a", "one\ntwo\nthree\n"),
@@ -117,7 +117,7 @@ extension Conformance {
       }
     }
 
-    @Test func `what cannot be had is said in Kubernetes' words`() async throws {
+    @Test func `unavailable logs produce the same error messages as in Kubernetes`() async throws {
       try await withPods { shell, cluster in
         let cases = [
           (
@@ -157,7 +157,9 @@ extension Conformance {
       }
     }
 
-    @Test func `follow as they are written, and end with the container`() async throws {
+    @Test func `followed logs stream as they are written, and end when the container exits`()
+      async throws
+    {
       try await withPods { shell, _ in
         let steps = try await shell.run("kubectl -n default logs -f steps")
         #expect(
